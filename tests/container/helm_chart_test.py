@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import shutil
 import tempfile
 import unittest
 
@@ -32,6 +33,7 @@ def properties(**values):
     return pod(**values)["metadata"]["annotations"]["millrace/settings"]
 
 
+@unittest.skipUnless(shutil.which("micromamba"), "Debian has no Helm, so this test needs micromamba to fetch it")
 class HelmChartTest(unittest.TestCase):
     def test_a_node_accepts_the_settings(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -50,6 +52,10 @@ class HelmChartTest(unittest.TestCase):
         self.assertLessEqual({"log.retention.ms=604800000", "a=false", r"b=x\\y\nnode.id=7", "c=0", "super.users=User:ops;User:millrace-node",
                               "millrace.loops=2"}, set(lines))
         self.assertNotIn("min.insync.replicas", "".join(lines))
+
+    def test_only_monitoring_opens_the_names_of_topics(self):
+        self.assertIn("public.paths=/healthz,/readyz\n", properties())
+        self.assertIn("public.paths=/healthz,/readyz,/metrics\n", properties(**EVERYTHING))
 
     def test_scaling_restarts_no_pod(self):
         self.assertEqual(pod(**EVERYTHING), pod(replicas=6, **EVERYTHING))
@@ -86,6 +92,8 @@ class HelmChartTest(unittest.TestCase):
             ({"clusterId": ""}, "random-uuid"),
             ({"image": ""}, "image is missing"),
             ({"replicas": 2}, "minimum"),
+            ({"replicas": None}, "replicas"),
+            ({"clients": {"protocol": None}}, "protocol"),
             ({"replica": 3}, "'replica' not allowed"),
             ({"memory": "200Mi"}, "need 256Mi"),
             ({"memory": "0.2Gi"}, "need 256Mi"),

@@ -10,14 +10,14 @@ import time
 
 import kubernetes
 import tools
-import yaml
+import yaml  # type: ignore[import-untyped]
 from sandbox import Sandbox
 from tools import harness
 
 SANDBOX_FOLDER = "MILLRACE_SANDBOX_FOLDER"
 BLOCKS = re.findall(r"```console\n(.*?)```", (tools.ROOT / "docs/operations/kubernetes.md").read_text(), re.DOTALL)
 # The sandbox's DNS has no cache.
-SMALL = {"cpu": "100m", "memory": "512Mi", "rollout": {"minReadySeconds": 2}}
+SMALL = {"cpu": "100m", "memory": "512Mi", "rollout": {"readyDelaySeconds": 2}}
 
 
 class OwnSandbox(Sandbox):

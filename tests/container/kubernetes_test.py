@@ -104,7 +104,12 @@ class KubernetesTest(unittest.TestCase):
         nodes = release.millrace("node", "list")
         self.assertCountEqual([node["rack"] for node in nodes if node["replica_count"] > 0], 2 * list(kubernetes.NODES.values()))
         release.require_refused_upgrade("--set replicas=3", "millrace node drain 4 5 6")
+        self.kubectl("scale", "statefulset/millrace", "--replicas=3")
+        wait_until(lambda: any("the stop waits" in release.log(f"millrace-{node}") for node in (4, 5, 6)), "a pod with replicas delays its stop")
+        self.kubectl("scale", "statefulset/millrace", "--replicas=6")
+        wait_until(lambda: len(release.ready_pods()) == 6, "all pods are back")
         release.run_page("node drain")
+        release.helm("upgrade", "--force-conflicts --set replicas=5")  # takes the number of replicas back from kubectl
         release.upgrade(replicas=3)
         release.run_page("node remove")
         release.wait_until_healthy()
@@ -138,12 +143,10 @@ class KubernetesTest(unittest.TestCase):
     def test_outside_clients_a_bucket_and_new_certificates(self):
         release = self.release
         bucket = self.add_bucket()
-        release.set(external={"domain": "outside.test", "loadBalancers": True}, tls={"caSecret": "own-ca"},
-                    podSecurityContext={"runAsUser": 1000680000, "fsGroup": 1000680000})
-        release.shell("millrace tls init-ca --dir old; mkdir new; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=new -days 365"
-                      " -keyout new/ca.key -out new/ca.crt; cat {old,new}/ca.crt >trusted.crt")
-        self.put_ca("old")
+        release.set(external={"domain": "outside.test", "loadBalancers": True}, podSecurityContext={"runAsUser": 1000680000, "fsGroup": 1000680000})
         release.run_page("helm install")
+        release.run_page("tls init-ca")
+        release.upgrade(tls={"caSecret": "own-ca"})
         release.run_page("cat >admin.properties")
         # No load balancer exists here, so the names lead to the Services' own addresses.
         release.shell("for n in 1 2 3; do echo $(kubectl get service millrace-$n-external -o jsonpath={.spec.clusterIP}) millrace-$n.outside.test;"
@@ -152,7 +155,7 @@ class KubernetesTest(unittest.TestCase):
         release.millrace("backup", "enable", "orders")
         with self.producing("outside"):
             self.renew(lambda: self.kubectl("exec", "millrace-2", "-c", "certificates", "--", "touch", "-d", "31 days ago", "/identity/node.pem"))
-            self.renew(lambda: self.put_ca("new"))
+            self.renew(lambda: release.run_page("kubectl replace"))
             self.kubectl("delete", "pod", "millrace-3")
             release.wait_until_healthy()
         release.millrace("backup", "now")
@@ -168,10 +171,6 @@ class KubernetesTest(unittest.TestCase):
                          extraEnv=[{"name": name, "value": value} for name, value in variables.items()],
                          extraVolumes=[{"name": "role", "secret": {"secretName": "role"}}], extraVolumeMounts=[{"name": "role", "mountPath": "/role"}])
         return bucket
-
-    def put_ca(self, folder):
-        self.release.shell(f"kubectl create secret generic own-ca --from-file tls.crt={folder}/ca.crt,tls.key={folder}/ca.key,trusted.crt"
-                           " --dry-run=client -o json | kubectl apply -f -")
 
     def renew(self, cause):
         def certificate():

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """/readyz?rollout holds a rolling restart until the restarted node can stand in for the next one."""
 
+import shutil
 import unittest
 
 import harness
@@ -31,6 +32,21 @@ class RolloutTest(unittest.TestCase):
         first.millrace("produce", "orders", stdin="next\n")
         first.kill()
         self.assertEqual(page(third, "/readyz?rollout")[0], 200)
+
+    def test_the_probe_waits_for_the_vote_of_a_new_disk(self):
+        cluster = QuorumCluster(self, 3)
+        cluster.start()
+        first, _, third = cluster.nodes
+        third.stop()
+        shutil.rmtree(third.data)
+        cluster.offline("storage", "format", "-t", cluster.cluster_id, "--log-dir", str(third.data), "--node-id", "3", "--no-initial-controllers")
+        third.settings["controller.quorum.auto.join.enable"] = "true"
+        third.start()
+        status, body = page(third, "/readyz?rollout")
+        self.assertEqual(status, 503)
+        self.assertIn("remove-voter --node 3 --force", body)
+        first.millrace("quorum", "remove-voter", "--node", "3", "--force")
+        harness.wait_until(lambda: page(third, "/readyz?rollout")[0] == 200, "the probe passes")
 
 
 if __name__ == "__main__":

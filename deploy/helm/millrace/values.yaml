@@ -67,8 +67,8 @@ monitoring:
 rollout:
   # Whether a Job checks the running cluster before helm upgrade and helm rollback.
   check: true
-  # The pause after a restarted pod is ready, in which DNS caches forget its old address.
-  minReadySeconds: 30
+  # A pod is ready no sooner than this, so that DNS caches have forgotten its old address.
+  readyDelaySeconds: 30
   # How long a pod delays its stop while that would interrupt writes.
   stopDelaySeconds: 600
 

@@ -16,7 +16,8 @@ issue() {
   local host options=()
   for host in $HOSTS; do options+=(--host "$host"); done
   cat "$1/tls.crt" >/tmp/ca.crt && cat "$1/tls.key" >/tmp/ca.key || return
-  millrace tls issue --force --dir /tmp --node "$NODE_ID" --cluster-id="$CLUSTER_ID" --days "$DAYS" "${options[@]}" || return
+  millrace tls issue --force --dir /tmp --node "$NODE_ID" --cluster-id="$CLUSTER_ID" --days "$DAYS" "${options[@]}" 2>/tmp/log ||
+    { cat /tmp/log >&2 && return 1; }
   { cat /tmp/ca.crt && echo && { [ ! -e "$1/trusted.crt" ] || cat "$1/trusted.crt"; }; } | publish ca.crt
   cat "/tmp/node-$NODE_ID.key" "/tmp/node-$NODE_ID.crt" | publish node.pem
 }

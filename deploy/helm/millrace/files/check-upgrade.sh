@@ -12,7 +12,8 @@ query() {
   local response
   response=$(millrace --bootstrap-server "$BOOTSTRAP_SERVERS" --output json -X security.protocol=ssl -X ssl.ca.location=/tmp/ca.crt \
     -X ssl.certificate.location=/tmp/node-0.crt -X ssl.key.location=/tmp/node-0.key "$@") ||
-    refuse "the cluster cannot be checked: $(jq --raw-output '.errors[0].message' <<<"$response"). If this change repairs it, add --no-hooks"
+    refuse "the cluster cannot be checked: $(jq --raw-output '.errors[0].message' <<<"$response")." \
+      "Check tls.caSecret; add --no-hooks only if the cluster is down and this change repairs it"
   jq .items <<<"$response"
 }
 

@@ -38,6 +38,7 @@ millrace.s3.{{ $key }}: {{ quote $value }}
 {{- if eq .Values.clients.protocol "SASL_SSL" }}
   {{- $_ := set $all "sasl.enabled.mechanisms" "SCRAM-SHA-256,SCRAM-SHA-512" }}
   {{- $_ := set $all "super.users" "User:admin" }}
+  {{- $_ := set $all "millrace.http.public.paths" (ternary "/healthz,/readyz,/metrics" "/healthz,/readyz" .Values.monitoring.enabled) }}
 {{- end }}
 {{- range $key, $value := .Values.settings }}
   {{- if or (hasKey $fixed $key) (has $key $ofPod) }}

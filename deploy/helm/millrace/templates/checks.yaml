@@ -29,7 +29,7 @@
 {{- if and (hasKey .Values.settings "millrace.http.public.paths") (kindIs "string" $publicPaths) }}
   {{- range list "/healthz" "/readyz" (ternary "/metrics" "" .Values.monitoring.enabled) }}
     {{- if not (contains . $publicPaths) }}
-      {{- fail (printf "settings: millrace.http.public.paths has to include %s, because the probes and the ServiceMonitor do not log in" .) }}
+      {{- fail (printf "settings: millrace.http.public.paths has to include %s, because the probes and the ServiceMonitor do not authenticate" .) }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -13,7 +13,6 @@ spec:
   ordinals: {start: 1}
   # No node is ready before a majority of the voters runs.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.rollout.minReadySeconds }}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   selector:
     matchLabels: {{- include "millrace.selector" . | nindent 6 }}
@@ -108,7 +107,12 @@ spec:
             preStop:
               exec: {command: [bash, /scripts/pre-stop.sh, {{ quote .Values.rollout.stopDelaySeconds }}, {{ include "millrace.domain" . }}.]}
           {{- end }}
-          readinessProbe: {httpGet: {path: "/readyz?rollout", port: http}, periodSeconds: 2, timeoutSeconds: 5}
+          readinessProbe:
+            httpGet: {path: "/readyz?rollout", port: http}
+            # A disruption budget would ignore minReadySeconds.
+            initialDelaySeconds: {{ .Values.rollout.readyDelaySeconds }}
+            periodSeconds: 2
+            timeoutSeconds: 5
           volumeMounts:
             - {name: data, mountPath: /var/lib/millrace}
             - {name: tmp, mountPath: /tmp}

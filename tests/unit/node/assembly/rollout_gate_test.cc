@@ -1,5 +1,6 @@
 #include "node/assembly/rollout_gate.h"
 
+#include "tests/support/contains.h"
 #include "tests/unit/controller/ops/three_brokers.h"
 
 namespace millrace::node {
