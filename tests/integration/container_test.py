@@ -73,7 +73,7 @@ class ContainerTest(unittest.TestCase):
 
     def test_variables_of_applications_cause_only_a_warning(self):
         unknown = [f"KAFKA_{name}" for name in (
-            "TOPIC", "TOPIC_PARTITIONS", "TOPIC_AUTH_EVENTS", "AUTH_TOPIC", "BROKERS", "BROKER_URL", "BROKER_LIST", "BOOTSTRAP_SERVER",
+            "TOPIC", "TOPIC_PARTITIONS", "TOPIC_AUTH_EVENTS", "AUTH_EVENTS_TOPIC", "BROKERS", "BROKER_URL", "BROKER_LIST", "BOOTSTRAP_SERVER",
             "HOSTNAME", "PORT", "CONSUMER_GROUP", "PASSWORD", "API_SECRET", "SCHEMA_REGISTRY_URL", "ORDERS_QUEUE")] + ["MILLRACE_TOPIC"]
         of_clients = ["KAFKA_BOOTSTRAP_SERVERS", "KAFKA_GROUP_ID", "KAFKA_SECURITY_PROTOCOL", "KAFKA_SASL_PASSWORD"]
         node = self.node({**dict.fromkeys(unknown + of_clients, "private\nvalue"), "CLUSTER_ID": CLUSTER, "KAFKA_NODE_ID": "7"}).start()
@@ -86,7 +86,8 @@ class ContainerTest(unittest.TestCase):
 
     def test_near_misses_and_security_settings_are_not_ignored(self):
         for name in ("KAFKA_MIN_INSYNC_REPLICA", "KAFKA_ADVERTISED_LISTENER", "KAFKA_BROKER_RAK", "KAFKA_RETENTION_MS", "KAFKA_CFG_NODE_ID",
-                     "KAFKA_AUTHORIZER", "KAFKA_ENABLE_ACLS", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_CLIENT_USERS", "KAFKA_ALLOW_EVERYONE"):
+                     "KAFKA_AUTHORIZER", "KAFKA_ENABLE_ACLS", "KAFKA_TLS_CLIENT_AUTH", "KAFKA_CLIENT_USERS", "KAFKA_ALLOW_EVERYONE",
+                     "KAFKA_PRODUCER_ID_EXPIRATION_M", "KAFKA_AUTO_CREATE_TOPIC", "KAFKA_DEFAULT_REPLICATION", "KAFKA_DATA_DIRS"):
             with self.subTest(name):
                 errors = self.refused({name: "private", "KAFKA_API_KEY": "private"}, f"{name}: unknown setting", "correct its name")
                 self.assertNotIn("KAFKA_API_KEY: unknown", errors)
@@ -104,6 +105,11 @@ class ContainerTest(unittest.TestCase):
                      "MILLRACE_BOOTSTRAP_SERVERS": "no address", "MILLRACE_IMAGE": "millrace:1"}
         self.assertNotIn("MILLRACE_", harness.run(command_in(self.path, variables, "--check")).stderr)
         self.assertTrue((self.path / "data").exists())
+
+    def test_an_env_file_from_windows(self):
+        self.refused({"\ufeffKAFKA_NODE_ID": "3"}, "KAFKA_NODE_ID begins with a byte order mark")
+        node = self.node({"CLUSTER_ID": f"{CLUSTER}\r", "STORAGE_FORMAT_ARGS": "--standalone\r", "KAFKA_NODE_ID": "3\r"}).start()
+        self.assertIn(f"cluster={CLUSTER} ", node.log_tail(50))
 
     def test_a_mistake_in_the_file_is_named_by_its_line(self):
         self.refused({"KAFKA_NODE_ID": "3"}, f"{self.path}/base.properties:2: unknown setting 'bogus'", base="node.id=1\nbogus=1\n")
