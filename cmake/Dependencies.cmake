@@ -37,6 +37,11 @@ millrace_import(rocksdb rocksdb/db.h rocksdb)
 millrace_import(cjose cjose/cjose.h cjose)
 millrace_import(curl curl/curl.h curl)
 millrace_import(pugixml pugixml.hpp pugixml)
+millrace_import(yaml yaml-cpp/yaml.h yaml-cpp)
+millrace_import(avro avro.h avro)
+
+# The parser of .proto files is part of libprotobuf, but its header is in libprotoc-dev.
+find_path(MILLRACE_PROTO_PARSER google/protobuf/compiler/parser.h REQUIRED)
 
 # A package that gRPC's needs.
 millrace_import(re2 re2/re2.h re2)

@@ -34,14 +34,18 @@ Result<std::string> read_document(const std::string& path) {
   return text;
 }
 
+Result<UrlResponse> fetch_http(const UrlRequest& request) {
+  Transfer transfer(request);
+  return transfer.finish(curl_easy_perform(transfer.handle()));
+}
+
 Result<UrlResponse> fetch_url(const UrlRequest& request) {
   ASSIGN_OR_RETURN(const ParsedUrl url, parse_url(request.url));
   if (url.scheme == UrlScheme::kFile) {
     ASSIGN_OR_RETURN(std::string text, read_document(url.path));
     return UrlResponse{200, std::move(text)};
   }
-  Transfer transfer(request);
-  auto response = transfer.finish(curl_easy_perform(transfer.handle()));
+  auto response = fetch_http(request);
   if (response && response->is_too_large) return document_too_large(request.response_bytes_max);
   return response;
 }

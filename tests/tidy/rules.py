@@ -20,9 +20,11 @@ LAYERS = {
     "controller/metadata/commands": ["base", "controller/metadata", "proto/command.pb.h"],
     "controller/metadata/entries": ["base", "controller/metadata", "proto/metadata.pb.h"],
     "health": ["base", "health"],
+    "inspect": ["base", "inspect", "proto/kafka/records", "security"],
     "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata", "security/base64.h",
                "security/scram_keys.h", "security/scram_message.h"],
-    "node": ["base", "broker", "controller", "health", "node", "proto/kafka/records", "raft", "security", "storage"],
+    "node": ["base", "broker", "controller", "health", "inspect", "node", "proto/kafka/records", "raft", "security",
+             "storage"],
     "node/metadata_log": ["base", "controller", "node/metadata_log", "proto/kafka/records", "raft", "=storage"],
     "node/peer": ["base", "node/log", "node/loops", "node/net", "node/peer", "node/tls", "proto/peer.pb.h", "raft",
                   "security"],
@@ -36,12 +38,12 @@ LAYERS = {
     "cli": ["base", "cli", "controller/metadata/acl.h", "controller/metadata/acl_rules.h",
             "controller/metadata/quota.h",
             "controller/metadata/version_feature.h", "controller/placement/replica_plan.h", "health",
-            "proto/kafka", "security"],
+            "inspect", "proto/kafka", "security"],
     # Commands on the disk of a node that does not run: what they write must be what a node reads.
     "cli/offline": ["base", "cli", "controller/metadata", "node/metadata_log", "raft/types.h", "raft/voter_set.h",
                     "security", "storage"],
-    "tests": ["base", "broker", "cli", "controller", "health", "node", "proto", "raft", "security", "storage",
-              "tests"],
+    "tests": ["base", "broker", "cli", "controller", "health", "inspect", "node", "proto", "raft", "security",
+              "storage", "tests"],
 }
 
 # The parts of these folders may not include each other in a cycle. A part is a folder directly inside, or a header
@@ -67,10 +69,12 @@ LIBRARIES = {
                                        "controller/metadata/commands", "controller/metadata/entries", "node/peer",
                                        "node/replication/frame_codec.cc", "node/replication/share_codec.cc",
                                        "node/console/report_codec.cc", "storage/tier/index_codec.cc",
-                                       "storage/tier/backup_codec.cc"],
+                                       "storage/tier/backup_codec.cc", "inspect/formats/protobuf_decoder.cc"],
+    r"avro(/.*|\.h)": ["inspect/formats"],
+    r"yaml-cpp/.*": ["cli/apply", "tests"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
-                "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc"],
+                "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc", "inspect/record_filter.cc"],
     r"cjose/.*": ["security/oauth", "tests"],
     r"curl/.*": ["security/web", "tests"],
     r"pugixml\.hpp": ["security/aws", "node/s3"],
@@ -79,14 +83,14 @@ LIBRARIES = {
     r"spdlog/.*": ["node/log"],
     r"librdkafka/.*": ["cli/records", "tests"],
     r"CLI/.*": ["cli", "node", "tests"],
-    r"nlohmann/.*": ["cli", "node", "security/oauth", "security/web", "tests"],
+    r"nlohmann/.*": ["cli", "inspect", "node", "security/oauth", "security/web", "tests"],
     r"isa-l/.*": ["base/crc32c.cc"],
     r"xxhash\.h": ["storage/compaction/key_map.cc"],
     r"zlib\.h|zstd\.h|lz4.*\.h|snappy.*\.h": ["proto/kafka/records", "node/replication/zstd_streams.cc", "tests"],
     r"catch2/.*": ["tests"],
     # The operating system.
     r"(sys|net|netinet|arpa)/.*|(unistd|fcntl|dirent|pthread|poll|signal|netdb|ifaddrs)\.h|csignal":
-        ["storage/posix", "node", "cli", "tests"],
+        ["storage/posix", "inspect/child", "node", "cli", "tests"],
     r"thread|mutex|shared_mutex|condition_variable|future|semaphore|latch|barrier|stop_token|random":
         ["storage/posix", "node", "cli", "tests"],
     r"atomic": ["base/memory_budget.h", "base/shared_rate.h", "storage/posix", "node", "cli", "tests"],  # see decision 37

@@ -1,0 +1,10 @@
+#pragma once
+
+#include "inspect/formats/payload_decoder.h"
+
+namespace millrace::inspect {
+
+/// docs/operations/schemas.md describes the JSON.
+Result<PayloadDecoder> compile_avro(const Schema& schema);
+
+}  // namespace millrace::inspect

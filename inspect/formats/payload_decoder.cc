@@ -1,0 +1,16 @@
+#include "inspect/formats/payload_decoder.h"
+
+#include "inspect/formats/avro_decoder.h"
+#include "inspect/formats/json_output.h"
+#include "inspect/formats/protobuf_decoder.h"
+
+namespace millrace::inspect {
+
+Result<PayloadDecoder> compile_schema(const Schema& schema) {
+  if (schema.type == SchemaType::kJson) return PayloadDecoder(compact_json);
+  auto decoder = schema.type == SchemaType::kAvro ? compile_avro(schema) : compile_protobuf(schema);
+  if (!decoder) return fail(ErrorCode::kMalformed, "cannot parse it: " + decoder.error().message);
+  return decoder;
+}
+
+}  // namespace millrace::inspect

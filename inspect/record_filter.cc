@@ -1,0 +1,93 @@
+#include "inspect/record_filter.h"
+
+#include <fmt/format.h>
+#include <re2/re2.h>
+
+#include <algorithm>
+
+#include "base/utf8.h"
+#include "inspect/formats/json_output.h"
+#include "inspect/substring.h"
+
+namespace millrace::inspect {
+namespace {
+
+/// Returns a text with which every match begins. It may be empty.
+std::string_view literal_prefix(std::string_view pattern) {
+  if (pattern.find('|') != std::string_view::npos) return {};
+  if (pattern.starts_with('^')) pattern.remove_prefix(1);
+  const std::size_t end = pattern.find_first_of(R"(\.+*?()[]{}^$)");
+  if (end == std::string_view::npos) return pattern;
+  // What follows could make the last character optional.
+  std::string_view prefix = pattern.substr(0, end == 0 ? 0 : end - 1);
+  while (!is_utf8(prefix)) prefix.remove_suffix(1);
+  return prefix;
+}
+
+std::optional<std::string_view> nullable_text(const std::optional<ByteView>& bytes) {
+  return bytes ? std::optional(as_text(*bytes)) : std::nullopt;
+}
+
+Result<std::shared_ptr<const RE2>> compile_pattern(const std::string& pattern) {
+  if (pattern.size() > kPatternBytesMax) {
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("the pattern is longer than {} bytes", kPatternBytesMax));
+  }
+  RE2::Options options(RE2::Quiet);
+  options.set_never_capture(true);
+  options.set_max_mem(kPatternMemoryBytesMax);
+  auto expression = std::make_shared<const RE2>(pattern, options);
+  if (!expression->ok()) {
+    return fail(ErrorCode::kInvalidArgument,
+                "the pattern is not a regular expression: " + as_utf8(expression->error()));
+  }
+  if (expression->ProgramSize() > kPatternInstructionsMax)
+    return fail(ErrorCode::kInvalidArgument, "the pattern is too complex; use fewer repetitions");
+  return expression;
+}
+
+}  // namespace
+
+Result<RecordFilter> RecordFilter::create(Options options) {
+  RecordFilter filter;
+  filter.key_ = std::move(options.key);
+  if (filter.key_) append_json_string(*filter.key_, filter.key_as_json_);
+  if (options.pattern) {
+    ASSIGN_OR_RETURN(filter.expression_, compile_pattern(*options.pattern));
+    filter.literal_ = literal_prefix(*options.pattern);
+  }
+  return filter;
+}
+
+bool RecordFilter::matches(const Record& record) const {
+  const auto key = shown_key(record);
+  const bool is_decoded_key = has_json(record.decoded_key) && (key == key_ || key == key_as_json_);
+  if (key_ && record.key != key_ && !is_decoded_key) return false;
+  return !expression_ || is_found_in(key) || is_found_in(shown_value(record)) ||
+         std::ranges::any_of(record.headers, [this](const RecordHeader& header) {
+           return is_found_in(header.first) || is_found_in(header.second);
+         });
+}
+
+bool RecordFilter::matches(const kafka::RecordView& record) const {
+  const auto key = nullable_text(record.key);
+  if (key_ && key != key_) return false;
+  if (!expression_ || is_found_in(key) || is_found_in(nullable_text(record.value))) return true;
+  for (const auto& header : record.headers) {
+    if (is_found_in(header.key) || is_found_in(nullable_text(header.value))) return true;
+  }
+  return false;
+}
+
+bool RecordFilter::may_match(ByteView batch_body) const {
+  const std::string_view body = as_text(batch_body);
+  return (!key_ || has_substring(body, *key_)) && has_substring(body, literal_);
+}
+
+bool RecordFilter::is_found_in(std::optional<std::string_view> text) const {
+  return text && has_substring(*text, literal_) &&
+         expression_->Match({text->data(), text->size()}, 0, text->size(), RE2::UNANCHORED, nullptr,
+                            0);
+}
+
+}  // namespace millrace::inspect

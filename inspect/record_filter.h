@@ -1,0 +1,55 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "inspect/record.h"
+#include "proto/kafka/records/record_reader.h"
+
+namespace re2 {
+class RE2;
+}
+
+namespace millrace::inspect {
+
+inline constexpr std::size_t kPatternBytesMax = 1 << 10;
+/// For a compiled pattern and its automata.
+inline constexpr std::size_t kPatternMemoryBytesMax = 2 << 20;
+/// In the worst case, matching takes one step for each instruction and byte.
+inline constexpr int kPatternInstructionsMax = 5000;
+
+/// Selects records by their key and by a regular expression. Matching allocates nothing for a
+/// record. Immutable, so any thread may use it. The default filter matches every record.
+class RecordFilter {
+ public:
+  struct Options {
+    /// Equals the raw key or its decoded JSON. A decoded string also matches without its quotes.
+    std::optional<std::string> key{};
+    /// RE2 syntax. It is searched in the key, the value, and each header's name and value.
+    std::optional<std::string> pattern{};
+  };
+
+  /// Errors: kInvalidArgument, which says what is wrong with the pattern.
+  static Result<RecordFilter> create(Options options);
+
+  [[nodiscard]] bool matches_all() const { return !key_ && !expression_; }
+  /// Searches the decoded JSON in place of the raw bytes where there is one.
+  [[nodiscard]] bool matches(const Record& record) const;
+  [[nodiscard]] bool matches(const kafka::RecordView& record) const;
+  /// Returns false only if no undecoded record in this decompressed body of a batch can match. It
+  /// is much faster than reading the records.
+  [[nodiscard]] bool may_match(ByteView batch_body) const;
+
+ private:
+  [[nodiscard]] bool is_found_in(std::optional<std::string_view> text) const;
+
+  std::optional<std::string> key_;
+  std::string key_as_json_;
+  std::shared_ptr<const re2::RE2> expression_;
+  std::string literal_;  // a text that every match of the pattern contains
+};
+
+}  // namespace millrace::inspect

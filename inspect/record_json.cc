@@ -1,0 +1,66 @@
+#include "inspect/record_json.h"
+
+#include "base/utf8.h"
+#include "security/base64.h"
+
+namespace millrace::inspect {
+namespace {
+
+using OrderedJson = nlohmann::ordered_json;
+
+void put_bytes(OrderedJson& object, const std::string& name, const std::string& encoding_name,
+               std::optional<std::string_view> bytes) {
+  if (!bytes) {
+    object[name] = nullptr;
+  } else if (is_utf8(*bytes)) {
+    object[name] = *bytes;
+  } else {
+    object[name] = to_base64(*bytes);
+    object[encoding_name] = "base64";
+  }
+}
+
+void put_schema(OrderedJson& object, const std::string& name, const Decoded& decoded) {
+  object[name + "_schema"] = {
+      {"id", decoded.schema_id},
+      {"type", decoded.type ? OrderedJson(type_name(*decoded.type)) : OrderedJson()}};
+  if (!decoded.error.empty()) object[name + "_error"] = as_utf8(decoded.error);
+}
+
+}  // namespace
+
+OrderedJson record_json(const Record& record) {
+  OrderedJson json = {{"topic", record.topic},
+                      {"partition", record.partition.value()},
+                      {"offset", record.offset.value()},
+                      {"timestamp", record.timestamp.value()}};
+  put_bytes(json, "key", "key_encoding", shown_key(record));
+  if (record.decoded_key) put_schema(json, "key", *record.decoded_key);
+  put_bytes(json, "value", "value_encoding", shown_value(record));
+  if (record.decoded_value) put_schema(json, "value", *record.decoded_value);
+  OrderedJson headers = OrderedJson::array();
+  for (const auto& [name, value] : record.headers) {
+    OrderedJson header = {{"key", as_utf8(name)}};
+    put_bytes(header, "value", "encoding", value);
+    headers.push_back(std::move(header));
+  }
+  json["headers"] = std::move(headers);
+  return json;
+}
+
+std::string record_json_line(const Record& record) {
+  const OrderedJson json = record_json(record);
+  if (!record.decoded_key && !record.decoded_value) return json.dump() + "\n";
+  // The decoded text is not parsed again, which would round large numbers.
+  std::string line;
+  for (const auto& [name, field] : json.items()) {
+    const bool is_decoded = (name == "key" && has_json(record.decoded_key)) ||
+                            (name == "value" && has_json(record.decoded_value));
+    line.append(line.empty() ? "{\"" : ",\"").append(name).append("\":");
+    line += is_decoded ? field.get<std::string>() : field.dump();
+  }
+  line += "}\n";
+  return line;
+}
+
+}  // namespace millrace::inspect
