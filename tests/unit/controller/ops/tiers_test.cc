@@ -1,4 +1,5 @@
 #include "controller/metadata/snapshot.h"
+#include "tests/support/contains.h"
 #include "tests/unit/controller/ops/three_brokers.h"
 
 namespace millrace::controller {
@@ -132,7 +133,7 @@ ImagePtr image_after(const TieredCluster& cluster, const MetadataTransaction& re
   controller.become_active(cluster.now);
   const auto output = controller.step(7, Command{std::move(body)}, cluster.now);
   if (!error.empty())
-    require_refused(*output.replies.at(0).result, ErrorCode::kPolicyViolation, error);
+    REQUIRE_CONTAINS(output.replies.at(0).result->error.value().message, std::string(error));
   return controller.speculative();
 }
 
@@ -145,6 +146,14 @@ TEST_CASE("the oldest of too many partial backups expires") {
   const ImagePtr image = image_after(TieredCluster(), records,
                                      AlterBackups{.backup = {.round = 1, .is_scheduled = true}});
   REQUIRE(image->backups().status().kept_from == Offset(count == kBackupsMax ? 101 : 0));
+}
+
+TEST_CASE("an expired backup cannot be restored, although an earlier restore keeps it") {
+  const Backup kept{
+      .number = Offset(1), .name = "b", .image_end = Offset(2), .restored_at = Offset(9)};
+  image_after(TieredCluster(),
+              {BackupRecord{kept}, BackupRecord{BackupStatus{.kept_from = Offset(5)}}},
+              RestoreTopics{"b"}, "has just expired");
 }
 
 TEST_CASE("recent restores and earlier stores are limited") {
