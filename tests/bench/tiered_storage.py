@@ -108,9 +108,10 @@ class TieredBench:
         """A restore reads no records, so a terabyte is modelled by as many objects of 128 KiB."""
         self.restart_with_tier_memory(1 << 20)
         self.bucket.lasting_fault = None
-        self.node.create_topic("t", 32, remote_storage_enable="true", local_retention_bytes=str(16 << 20))
-        self.load("produce", "--bytes", str(4 << 30), "--set", "batch.size=16384", *self.payload, partitions=32)
-        harness.run([harness.BIN / "millrace", "-b", self.node.address, "backup", "now", "--wait", "20m"], seconds=1200)
+        self.node.create_topic("t", 2, remote_storage_enable="true", local_retention_bytes=str(16 << 20))
+        self.load("produce", "--bytes", str(4 << 30), "--set", "batch.size=16384", *self.payload, partitions=2)
+        harness.wait_until(lambda: sum_of_series(self.node.metrics(), UPLOADED_BYTES) >= 4 << 30, "the uploads", seconds=7200, pause=5)
+        self.node.millrace("backup", "now")
         self.node.millrace("topic", "delete", "t", "--yes")
         self.restart_with_tier_memory(256 << 20)
         self.bucket.lasting_fault, began = self.serve_slowly, time.monotonic()
