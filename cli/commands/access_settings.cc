@@ -39,8 +39,9 @@ std::map<NodeId, AccessSettings> read_access_settings(Client& client,
     for (const auto& config : response->results[0].configs)
       values[config.name] = config.value.value_or("");
     if (!values.contains(kAuthorizer)) continue;
+    const bool is_hidden = values.contains(kOpenWithoutAcls) && values[kOpenWithoutAcls].empty();
     settings[broker.node_id] = {values[kAuthorizer], values[kSuperUsers],
-                                values[kOpenWithoutAcls] == "true"};
+                                values[kOpenWithoutAcls] == "true", is_hidden};
   }
   return settings;
 }

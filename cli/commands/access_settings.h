@@ -9,9 +9,10 @@ namespace millrace::cli {
 
 /// The settings of a node that affect authorization, in addition to the cluster's ACLs.
 struct AccessSettings {
-  std::string authorizer;   // authorizer.class.name; empty: every request is allowed
-  std::string super_users;  // super.users
-  bool is_open = false;     // allow.everyone.if.no.acl.found
+  std::string authorizer;      // authorizer.class.name; empty: every request is allowed
+  std::string super_users;     // super.users
+  bool is_open = false;        // allow.everyone.if.no.acl.found
+  bool hides_is_open = false;  // Kafka reports only that it is set, not its value
 
   friend bool operator==(const AccessSettings&, const AccessSettings&) = default;
 };

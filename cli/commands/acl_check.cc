@@ -9,6 +9,7 @@
 #include "cli/commands/access_settings.h"
 #include "cli/commands/acl_rules_view.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/controller_acls.h"
 #include "cli/context.h"
 #include "cli/text/nearest.h"
 #include "controller/metadata/acl_rules.h"
@@ -69,22 +70,6 @@ Answer<std::vector<AclEntry>> applicable_acls(Client& client, const AccessQuery&
   filter.resource_name_filter = query.resource_name;
   filter.pattern_type_filter = kMatchPattern;
   return find_acls(client, {filter});
-}
-
-/// Converts the entries, and skips those that are not valid ACLs for this release.
-std::shared_ptr<const controller::Acls> to_controller_acls(const std::vector<AclEntry>& entries) {
-  auto acls = std::make_shared<controller::Acls>();
-  for (const auto& entry : entries) {
-    controller::Acl acl{static_cast<controller::ResourceType>(entry.resource_type),
-                        static_cast<controller::PatternType>(entry.pattern_type),
-                        entry.resource_name,
-                        entry.principal,
-                        entry.host,
-                        static_cast<controller::Operation>(entry.operation),
-                        static_cast<controller::Permission>(entry.permission)};
-    if (controller::check_acl(acl)) acls->insert(std::move(acl));
-  }
-  return acls;
 }
 
 AclEntry entry_of(const controller::Acl& acl) {

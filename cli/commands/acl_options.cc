@@ -330,7 +330,7 @@ Answer<std::vector<AclFilter>> acl_filters_from_flags(const Invocation& invocati
   return filters;
 }
 
-std::optional<std::string> ineffective_acl_warning(const AclEntry& acl) {
+std::optional<std::string> ineffective_acl_warning(const AclEntry& acl, std::string_view advice) {
   if (acl.host != "*" && !parse_ip_address(acl.host) && !parse_ip_network(acl.host))
     return fmt::format("the host '{}' matches no client: it has to be an IP address or a network",
                        acl.host);
@@ -339,10 +339,8 @@ std::optional<std::string> ineffective_acl_warning(const AclEntry& acl) {
                        acl.principal);
   const bool is_for_all = acl.resource_name == "*" && acl.pattern_type == kLiteralPattern;
   if (!is_for_all && acl.resource_name.find_first_of("*,") != std::string::npos) {
-    return fmt::format(
-        "* and comma are ordinary characters in '{}': repeat the flag for several names, or use "
-        "--resource-pattern-type prefixed without *",
-        acl.resource_name);
+    return fmt::format("* and comma are ordinary characters in '{}': {} without *",
+                       acl.resource_name, advice);
   }
   return std::nullopt;
 }

@@ -27,7 +27,11 @@ Answer<std::vector<AclEntry>> acls_from_flags(const Invocation& invocation);
 Answer<std::vector<AclFilter>> acl_filters_from_flags(const Invocation& invocation,
                                                       const std::string& pattern_default);
 
-/// Returns a warning if the ACL is valid but probably matches no client or resource.
-std::optional<std::string> ineffective_acl_warning(const AclEntry& acl);
+/// Returns a warning if the ACL is valid but probably matches no client or resource. `advice` says
+/// how to name several resources.
+std::optional<std::string> ineffective_acl_warning(
+    const AclEntry& acl,
+    std::string_view advice =
+        "repeat the flag for several names, or use --resource-pattern-type prefixed");
 
 }  // namespace millrace::cli

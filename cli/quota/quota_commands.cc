@@ -1,16 +1,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cmath>
 
 #include "cli/commands/commands.h"
 #include "cli/quota/quota_requests.h"
-#include "cli/text/quantity.h"
 
 namespace millrace::cli {
 namespace {
-
-using controller::QuotaKey;
 
 Answer<controller::QuotaChange> quota_change_in(const std::string& argument) {
   const std::size_t equals = argument.find('=');
@@ -19,16 +15,7 @@ Answer<controller::QuotaChange> quota_change_in(const std::string& argument) {
                                  fmt::format("'{}' is not of the form KEY=VALUE", argument),
                                  "for example producer_byte_rate=10MB"));
   }
-  CLI_LET(key, quota_key_named(argument.substr(0, equals)));
-  std::string_view text = std::string_view(argument).substr(equals + 1);
-  const bool is_bytes = key == QuotaKey::kProducerByteRate || key == QuotaKey::kConsumerByteRate;
-  if (is_bytes && text.ends_with("/s")) text.remove_suffix(2);
-  if (const auto number = read_decimal(text)) return controller::QuotaChange{key, number};
-  if (const auto bytes = is_bytes ? read_bytes(text) : std::nullopt)
-    return controller::QuotaChange{key, std::round(*bytes)};
-  return problem(
-      usage_problem(argument, fmt::format("{}: {} takes a number above 0{}", argument, name_of(key),
-                                          is_bytes ? ", or a size such as 10MB or 1GiB" : "")));
+  return parse_quota_change(argument.substr(0, equals), argument.substr(equals + 1));
 }
 
 /// Refuses the spellings of ACLs, with which a quota would apply to nobody.

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "base/ip_address.h"
+#include "cli/text/quantity.h"
 #include "proto/kafka/messages/alter_client_quotas.h"
 #include "proto/kafka/messages/describe_client_quotas.h"
 
@@ -63,6 +64,20 @@ Answer<controller::QuotaKey> quota_key_named(const std::string& name) {
   const auto key = controller::parse_quota_key(name);
   if (!key) return problem(usage_problem(name, key.error().message));
   return *key;
+}
+
+Answer<controller::QuotaChange> parse_quota_change(const std::string& name, std::string_view text) {
+  CLI_LET(key, quota_key_named(name));
+  const std::string argument = fmt::format("{}={}", name, text);
+  const bool is_bytes = key == controller::QuotaKey::kProducerByteRate ||
+                        key == controller::QuotaKey::kConsumerByteRate;
+  if (is_bytes && text.ends_with("/s")) text.remove_suffix(2);
+  if (const auto number = read_decimal(text)) return controller::QuotaChange{key, number};
+  if (const auto bytes = is_bytes ? read_bytes(text) : std::nullopt)
+    return controller::QuotaChange{key, std::round(*bytes)};
+  return problem(
+      usage_problem(argument, fmt::format("{}: {} takes a number above 0{}", argument, name,
+                                          is_bytes ? ", or a size such as 10MB or 1GiB" : "")));
 }
 
 Answer<void> check_alteration(const controller::QuotaAlteration& alteration) {

@@ -22,6 +22,8 @@ std::vector<Option> quota_entity_options();
 Answer<controller::QuotaEntity> chosen_entity(const Invocation& invocation);
 /// Problems: the name is none of Kafka's quota keys.
 Answer<controller::QuotaKey> quota_key_named(const std::string& name);
+/// Parses a number or, for a byte rate, a size such as 10MB.
+Answer<controller::QuotaChange> parse_quota_change(const std::string& name, std::string_view text);
 /// Problems: the cluster would refuse the alteration.
 Answer<void> check_alteration(const controller::QuotaAlteration& alteration);
 
