@@ -78,6 +78,8 @@ const std::vector<Command>& all_commands() {
       quota_list_command(),
       quota_delete_command(),
       quota_top_command(),
+      apply_command(),
+      export_command(),
       quorum_describe_command(),
       quorum_add_voter_command(),
       quorum_remove_voter_command(),

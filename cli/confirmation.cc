@@ -59,4 +59,9 @@ Answer<void> confirm_adoption(Context& context, const std::string& what) {
                  {"Adopt", "adopting", "adopted", ""});
 }
 
+Answer<void> confirm_change(Context& context, const std::string& what) {
+  return confirm(context, what, "",
+                 {"Change", "changing", "changed", ", or only show the changes with --dry-run"});
+}
+
 }  // namespace millrace::cli

@@ -21,4 +21,7 @@ Answer<void> confirm_forced_promotion(Context& context, const std::string& what)
 /// The same with "Adopt WHAT?".
 Answer<void> confirm_adoption(Context& context, const std::string& what);
 
+/// The same with "Change WHAT?".
+Answer<void> confirm_change(Context& context, const std::string& what);
+
 }  // namespace millrace::cli

@@ -74,6 +74,8 @@ Command quota_set_command();
 Command quota_list_command();
 Command quota_delete_command();
 Command quota_top_command();
+Command apply_command();
+Command export_command();
 Command acl_create_command();
 Command acl_list_command();
 Command acl_delete_command();

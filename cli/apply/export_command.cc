@@ -1,0 +1,52 @@
+#include <ostream>
+
+#include "cli/apply/spec_export.h"
+#include "cli/commands/commands.h"
+#include "cli/context.h"
+#include "cli/output/table.h"
+
+namespace millrace::cli {
+
+namespace {
+
+std::vector<Problem> export_cluster(Context& context) {
+  const Invocation& invocation = context.invocation();
+  const auto sections = invocation.has("--only") ? invocation.all("--only")
+                                                 : invocation.command().option("--only")->choices;
+  const auto client = context.client();
+  if (!client) return {client.error()};
+  const auto live = read_cluster_sections(**client, {sections.begin(), sections.end()});
+  if (!live) return {live.error()};
+  context.io().out << exported_spec(*live);
+  for (const auto& warnings : {live->warnings, inherited_retention_warnings(*live)}) {
+    for (const std::string& warning : warnings)
+      context.io().err << "warning: " << printable(warning) << "\n";
+  }
+  return {};
+}
+
+}  // namespace
+
+Command export_command() {
+  return {
+      .path = "export",
+      .summary = "Print topics, ACLs and quotas as a YAML file for apply",
+      .details =
+          "Prints each topic with the settings that are set on it, the ACLs if the cluster has an "
+          "authorizer, and the quotas, in a stable order. Omits internal topics and replication "
+          "throttles. Also works with Apache Kafka.",
+      .options = {{.names = "--only",
+                   .value = "SECTION",
+                   .text = "print only this section",
+                   .kind = ValueKind::kChoice,
+                   .repeatable = true,
+                   .choices = {"topics", "acls", "quotas"}}},
+      .examples = {{"millrace export > cluster.yaml", "everything"},
+                   {"millrace export -b kafka:9092 --only topics",
+                    "the topics of another cluster"}},
+      .stream = export_cluster,
+      .refused_formats = formats_but_table(),
+  };
+}
+
+}  // namespace millrace::cli
