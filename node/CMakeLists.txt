@@ -11,9 +11,9 @@ millrace_unity(millrace_node_base)
 # metadata_log joins controller and storage and is also linked by tests/sim, so it is its own library.
 # The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
-  OWN_GROUPS console console/api
+  OWN_GROUPS console console/api console/records
   EXCLUDE log loops main metadata_log net peer replication s3 tls traffic
-  DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_metadata_log millrace_node_base
+  DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_inspect millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_s3 millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
                prometheus-cpp::core nlohmann_json::nlohmann_json millrace_console_proto)

@@ -62,7 +62,7 @@ endif()
 # node/replication/frame_codec.cc does. Reports for the console; only node/console/report_codec.cc does.
 set(metadata_folder ${CMAKE_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${metadata_folder}/proto)
-foreach(stem metadata command replication console tier)
+foreach(stem metadata command replication console console_records tier)
   add_custom_command(
     OUTPUT ${metadata_folder}/proto/${stem}.pb.h ${metadata_folder}/proto/${stem}.pb.cc
     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${metadata_folder}
@@ -79,7 +79,8 @@ target_link_libraries(millrace_replication_proto PUBLIC protobuf::libprotobuf)
 add_library(millrace_tier_proto STATIC ${metadata_folder}/proto/tier.pb.cc)
 target_include_directories(millrace_tier_proto SYSTEM PUBLIC ${metadata_folder})
 target_link_libraries(millrace_tier_proto PUBLIC protobuf::libprotobuf)
-add_library(millrace_console_proto STATIC ${metadata_folder}/proto/console.pb.cc)
+add_library(millrace_console_proto STATIC
+  ${metadata_folder}/proto/console.pb.cc ${metadata_folder}/proto/console_records.pb.cc)
 target_include_directories(millrace_console_proto SYSTEM PUBLIC ${metadata_folder})
 target_link_libraries(millrace_console_proto PUBLIC protobuf::libprotobuf)
 
@@ -94,5 +95,5 @@ target_include_directories(millrace_peer_proto SYSTEM PUBLIC ${metadata_folder})
 target_link_libraries(millrace_peer_proto PUBLIC protobuf::libprotobuf)
 add_custom_target(protobuf_files DEPENDS ${metadata_folder}/proto/metadata.pb.h
   ${metadata_folder}/proto/command.pb.h ${metadata_folder}/proto/peer.pb.h ${metadata_folder}/proto/replication.pb.h
-  ${metadata_folder}/proto/console.pb.h ${metadata_folder}/proto/tier.pb.h)
+  ${metadata_folder}/proto/console.pb.h ${metadata_folder}/proto/console_records.pb.h ${metadata_folder}/proto/tier.pb.h)
 add_dependencies(generated_headers protobuf_files)

@@ -89,6 +89,7 @@ class Node:
             "millrace.peer.tls.key.file": str(tls / f"node-{self.number}.key"),
             "millrace.peer.tls.ca.file": str(tls / "ca.crt"),
             "millrace.http.listener": self.http,
+            "millrace.console.records": "true",
             "log.dirs": str(self.data),
         }
         lines.update(settings)

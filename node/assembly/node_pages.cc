@@ -4,6 +4,7 @@
 
 #include "controller/metadata/effective_settings.h"
 #include "node/assembly/foundation.h"
+#include "node/config/registry_settings.h"
 #include "node/console/console.h"
 #include "node/loops/gather.h"
 #include "node/loops/threads.h"
@@ -26,6 +27,11 @@ bool is_public_path(const NodeConfig& config, std::string_view path) {
                              [&](const std::string& each) { return path.starts_with(each); });
 }
 
+RecordsApi::Options records_options_of(const NodeConfig& config) {
+  return {config.node_id, config.settings.get_bool("millrace.console.records"),
+          config.settings.get_list("millrace.console.hosts")};
+}
+
 HttpAccess::Options access_options_of(const NodeConfig& config) {
   const auto authenticates = [](const ListenerSpec& listener) {
     return listener.has_sasl() ||
@@ -36,7 +42,7 @@ HttpAccess::Options access_options_of(const NodeConfig& config) {
       !is_public_path(config, "/metrics") || !is_public_path(config, "/debug/state");
   return {config.access,
           hides_names || std::ranges::any_of(config.listeners.clients, authenticates),
-          config.http_tls.has_value()};
+          config.http_tls.has_value(), records_options_of(config).is_enabled};
 }
 
 }  // namespace
@@ -45,7 +51,7 @@ NodePages::NodePages(Ground ground) : ground_(std::move(ground)) {
   const NodeConfig& config = ground_.config;
   console_ = std::make_unique<Console>(Console::Context{
       config.node_id, loop_, ground_.pool, ground_.clock, access_options_of(config),
-      random_secret(), config.sasl.failed_authentication_delay});
+      random_secret(), config.sasl.failed_authentication_delay, records_options_of(config)});
   add_routes();
   console_->add_routes(router_);
 }
@@ -131,16 +137,26 @@ void NodePages::show(Service service) {
     const auto disk_space = [this] {
       return ground_.files.space(ground_.config.data_directory).value_or(storage::Space());
     };
-    console_->start({ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_,
-                     service_.shards, *service_.listener,
-                     service_.replication->compression_memory(), *service_.zone_traffic, disk_space,
-                     ground_.config.memory_bytes});
+    const Settings& settings = ground_.config.settings;
+    ScanWorkers::Context scans{loop_,
+                               ground_.clock,
+                               {service_.shards, settings.text("broker.rack"),
+                                service_.listener->memory()[MemoryUse::kRecords]},
+                               service_.listener->client_quotas(),
+                               ground_.config.memory_bytes,
+                               registry_of(settings)};
+    console_->start(
+        {ground_.config.node_id, ground_.started, loop_, ground_.clock, *link_, service_.shards,
+         *service_.listener, service_.replication->compression_memory(), *service_.zone_traffic,
+         disk_space, ground_.config.memory_bytes},
+        std::move(scans));
   });
 }
 
 void NodePages::stop() {
   if (server_) server_->stop();
   loop_.stop();
+  console_->stop();
 }
 
 void NodePages::sample(bool with_groups, absl::AnyInvocable<void(NodeSample) &&> done) {

@@ -63,4 +63,12 @@ bool AuditLog::write(const broker::AuditReport& report, MonotonicTime now) {
   return true;
 }
 
+void AuditLog::write_console_read(const broker::AuditReport& report) {
+  log_info("a client reads records in the console", {{"principal", report.principal},
+                                                     {"client", report.client_host},
+                                                     {"resource", report.resource},
+                                                     {"rule", report.rule},
+                                                     {"part", "audit"}});
+}
+
 }  // namespace millrace::node

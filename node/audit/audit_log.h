@@ -14,7 +14,7 @@ namespace millrace::node {
 /// limits, one per principal (per host for failed authentications) and one in total, so that one
 /// client can neither fill the disk nor hide what other clients do.
 ///
-/// Owner: a ShardHost, on its loop.
+/// Owner: a ShardHost or the console, on its loop.
 class AuditLog {
  public:
   static constexpr Duration kInterval = std::chrono::seconds(10);
@@ -30,6 +30,8 @@ class AuditLog {
   /// Returns false if the line is over a limit. A later line then counts it as suppressed.
   bool write(const broker::AuthenticationReport& report, MonotonicTime now);
   bool write(const broker::AuditReport& report, MonotonicTime now);
+  /// The caller limits these lines.
+  static void write_console_read(const broker::AuditReport& report);
 
  private:
   class Limits {

@@ -13,6 +13,7 @@
 #include "node/config/bucket_settings.h"
 #include "node/config/memory_settings.h"
 #include "node/config/problems.h"
+#include "node/config/registry_settings.h"
 #include "node/config/sasl_settings.h"
 #include "node/config/security_names.h"
 #include "node/config/tls_config.h"
@@ -280,6 +281,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties,
   problems.take(http_tls_of(config.settings, sources), config.http_tls);
   problems.take(located(sources, apply_machine_limits(machine, config)));
   problems.take(located(sources, bucket_of(config.settings)), config.bucket);
+  problems.take(located(sources, check_registry(config.settings)));
   problems.take(check_rack(config.settings, sources));
   problems.take(check_connections_per_ip(config.settings, sources));
   problems.take(located(sources, access_policy_of(config.settings)), config.access);

@@ -5,6 +5,7 @@
 
 #include "node/console/api/json_response.h"
 #include "node/console/console_files.h"
+#include "node/console/records/scan_codec.h"
 #include "node/console/report_codec.h"
 #include "node/loops/post_after.h"
 
@@ -12,6 +13,8 @@ namespace millrace::node {
 namespace {
 
 constexpr std::chrono::seconds kFirstMeasurementDelay{1};
+/// After its last read, a leader may still wait for the schema registry and the decoder.
+constexpr Duration kRemoteScanTimeout = 2 * kScanTimeout;
 
 }  // namespace
 
@@ -28,9 +31,12 @@ Console::Console(Context context)
       access_(std::move(context.access),
               {context.clock, loop_, context.pool, std::bind_front(post_after, std::ref(loop_)),
                std::move(context.secret), context.failed_login_delay}),
-      api_(context.clock, collector_, history_) {}
+      api_(context.clock, collector_, history_),
+      records_(std::move(context.records), context.clock,
+               std::bind_front(&Console::request_scan, this)) {}
 
-void Console::start(NodeReporter::Context node) {
+void Console::start(NodeReporter::Context node, ScanWorkers::Context scans) {
+  if (records_.is_enabled()) scans_.emplace(std::move(scans));
   link_ = &node.link;
   reporter_.emplace(std::move(node), history_);
   post_after(loop_, kFirstMeasurementDelay, [this] { tick(); });
@@ -61,14 +67,17 @@ void Console::add_routes(HttpRouter& router) {
                             HttpServer::Respond respond) {
     access_.authenticate(request, *view.image, access_.needs_login(*view.image), std::move(respond),
                          [this, request, view](Viewer viewer, HttpServer::Respond later) {
+                           if (request.path == kRecordsPath)
+                             return records_.handle(request, viewer, *view.image, std::move(later));
                            api_.handle(request, std::move(viewer), view, std::move(later));
                          });
   };
   for (const std::string& path : ConsoleApi::paths()) router.add_unlisted(path, with_view(serve));
+  router.add_unlisted(kRecordsPath, with_view(serve));
   router.set_not_found_below("/api/", [](const HttpRequest&, HttpServer::Respond respond) {
     std::move(respond)(
-        error_response(404, fmt::format("the API has no such path; it has /api/v1/session, {}",
-                                        fmt::join(ConsoleApi::paths(), ", "))));
+        error_response(404, fmt::format("the API has no such path; it has /api/v1/session, {}, {}",
+                                        kRecordsPath, fmt::join(ConsoleApi::paths(), ", "))));
   });
 }
 
@@ -121,12 +130,39 @@ void Console::make_report(const ReportRequest& request, ReportCollector::OnRepor
 }
 
 void Console::on_report_request(ByteView bytes, OnReport respond) {
+  if (is_scan_request(bytes)) return on_scan_request(bytes, std::move(respond));
   const Result<ReportRequest> request = decode_report_request(bytes);
   if (!request) return std::move(respond)(fail(request.error()));
   make_report(*request, [respond = std::move(respond)](const Result<ReportPtr>& report) mutable {
     if (!report) return std::move(respond)(fail(report.error()));
     std::move(respond)(encode_report(**report));
   });
+}
+
+// --- Records ---
+
+void Console::request_scan(NodeId node, ScanRequest request, RecordsApi::OnScan done) {
+  if (node == node_id_) {
+    if (scans_) return scans_->scan(std::move(request), std::move(done));
+    return std::move(done)(fail(
+        ErrorCode::kNotFound,
+        records_.is_enabled() ? "it is starting" : "its file lacks millrace.console.records=true"));
+  }
+  link_->send(node, encode_scan_request(request), kRemoteScanTimeout,
+              [done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
+                if (!bytes) return std::move(done)(fail(bytes.error()));
+                std::move(done)(decode_scan_response(bytes->view()));
+              });
+}
+
+void Console::on_scan_request(ByteView bytes, OnReport respond) {
+  Result<ScanRequest> request = decode_scan_request(bytes);
+  if (!request) return std::move(respond)(fail(request.error()));
+  request_scan(node_id_, std::move(*request),
+               [respond = std::move(respond)](const Result<ScanResponse>& response) mutable {
+                 if (!response) return std::move(respond)(fail(response.error()));
+                 std::move(respond)(encode_scan_response(*response));
+               });
 }
 
 }  // namespace millrace::node

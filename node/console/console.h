@@ -8,6 +8,8 @@
 #include "node/console/http_access.h"
 #include "node/console/node_reporter.h"
 #include "node/console/pending_reports.h"
+#include "node/console/records/records_api.h"
+#include "node/console/records/scan_workers.h"
 #include "node/http/router.h"
 
 namespace millrace::node {
@@ -29,6 +31,7 @@ class Console {
     HttpAccess::Options access;
     std::string secret;  // random
     Duration failed_login_delay;
+    RecordsApi::Options records;
   };
 
   explicit Console(Context context);
@@ -36,7 +39,9 @@ class Console {
   /// To be called before the loop runs.
   void add_routes(HttpRouter& router);
   /// Until this call, the API and requests for reports get the response that the node is starting.
-  void start(NodeReporter::Context node);
+  void start(NodeReporter::Context node, ScanWorkers::Context scans);
+  /// Waits for the scans that are running. Requires: the loop has stopped.
+  void stop() { scans_.reset(); }
 
   /// Returns a handler that calls `handler` only for a client that has logged in and may describe
   /// the cluster.
@@ -57,6 +62,8 @@ class Console {
   void tick();
   void make_report(const ReportRequest& request, ReportCollector::OnReport done);
   void request_report(NodeId node, const ReportRequest& request, ReportCollector::OnReport done);
+  void request_scan(NodeId node, ScanRequest request, RecordsApi::OnScan done);
+  void on_scan_request(ByteView bytes, OnReport respond);
 
   const NodeId node_id_;
   Loop& loop_;
@@ -68,6 +75,8 @@ class Console {
   HistoryExchange exchange_;
   HttpAccess access_;
   ConsoleApi api_;
+  RecordsApi records_;
+  std::optional<ScanWorkers> scans_;  // from start() on, if records are enabled
 };
 
 }  // namespace millrace::node

@@ -18,7 +18,16 @@ bool accepts_password(const HttpRequest& request) {
   return request.client.is_tls || request.client.is_loopback;
 }
 
-/// A browser presents its client certificate also when another site makes it send a request.
+/// The challenge is not Basic, because a browser would then remember the password and send it by
+/// itself.
+HttpResponse unauthorized_response(const std::string& message) {
+  HttpResponse response = error_response(401, message);
+  response.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"millrace\"");
+  return response;
+}
+
+}  // namespace
+
 bool is_from_other_site(const HttpRequest& request) {
   const std::string_view site = request.header("sec-fetch-site");
   if (!site.empty()) return site != "same-origin" && site != "none";
@@ -29,16 +38,6 @@ bool is_from_other_site(const HttpRequest& request) {
 HttpResponse other_site_response() {
   return error_response(403, "pages of other sites may not use this API");
 }
-
-/// The challenge is not Basic, because a browser would then remember the password and send it by
-/// itself.
-HttpResponse unauthorized_response(const std::string& message) {
-  HttpResponse response = error_response(401, message);
-  response.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"millrace\"");
-  return response;
-}
-
-}  // namespace
 
 HttpAccess::HttpAccess(Options options, PasswordLogins::Context logins)
     : options_(std::move(options)),
@@ -142,7 +141,8 @@ HttpResponse HttpAccess::describe_session(const HttpRequest& request,
        {"principal", viewer ? Json(viewer->principal) : Json()},
        {"may_describe_cluster", !is_login_required || (viewer && viewer->may_describe_cluster())},
        {"accepts_password", accepts_password(request)},
-       {"has_tls", options_.has_tls}});
+       {"has_tls", options_.has_tls},
+       {"shows_records", options_.shows_records}});
 }
 
 }  // namespace millrace::node

@@ -13,6 +13,10 @@
 
 namespace millrace::node {
 
+/// A browser presents its client certificate also when another site makes it send a request.
+bool is_from_other_site(const HttpRequest& request);
+HttpResponse other_site_response();
+
 /// Decides who the client of an HTTP request is: the user of a password or a session token in the
 /// Authorization header, or else the principal of a client certificate. A browser never sends that
 /// header by itself, so other sites cannot use a login. Owned by the Console, on the HTTP loop.
@@ -22,6 +26,7 @@ class HttpAccess {
     std::optional<controller::AccessPolicy> policy;  // not set without an authorizer
     bool requires_login = false;                     // also without users and an authorizer
     bool has_tls = false;                            // the HTTP port has
+    bool shows_records = false;
   };
   using OnViewer = absl::AnyInvocable<void(Viewer, HttpServer::Respond) &&>;
 

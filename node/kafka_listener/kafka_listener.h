@@ -63,7 +63,7 @@ class KafkaListener {
   /// Any thread.
   void set_quotas(const std::shared_ptr<const controller::Quotas>& quotas);
   /// Any thread may use the result.
-  [[nodiscard]] const ClientQuotas& client_quotas() const { return *quotas_; }
+  [[nodiscard]] ClientQuotas& client_quotas() const { return *quotas_; }
   [[nodiscard]] const ClientMemory& memory() const { return options_.memory; }
   /// Any thread: no further connections, no further requests; connections close as their replies
   /// are written.

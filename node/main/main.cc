@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <thread>
 
+#include "inspect/child/decoder_main.h"
 #include "node/assembly/check_files.h"
 #include "node/assembly/node.h"
 #include "node/config/command_line.h"
@@ -87,5 +88,6 @@ int run(int argc, const char* const* argv) {
 }  // namespace millrace::node
 
 int main(int argc, char** argv) {
+  if (const auto code = millrace::inspect::maybe_run_decoder(argc, argv)) return *code;
   return millrace::node::run(argc, argv);
 }

@@ -8,6 +8,17 @@
 #include "node/shard/charge_cold_job.h"
 
 namespace millrace::node {
+namespace {
+
+/// The listener numbers its connections from 1.
+constexpr std::uint64_t kFirstLocalConnection = 1ULL << 63;
+
+broker::Reply local_refusal(const char* reason) {
+  return {broker::Reply::Kind::kClose, {}, reason};
+}
+
+}  // namespace
+
 struct ShardHost::Timer {
   explicit Timer(Loop& loop) : timer(loop.context()) {}
   boost::asio::steady_timer timer;
@@ -92,7 +103,37 @@ void ShardHost::receive(std::vector<broker::ShardMessage> messages) {
   }
 }
 
+broker::ConnectionId ShardHost::post_local_request(broker::RequestContext context,
+                                                   SharedBytes frame, OnLocalReply done) {
+  const broker::ConnectionId connection(kFirstLocalConnection + local_request_count_++);
+  loop_.post([this, connection, context = std::move(context), frame = std::move(frame),
+              done = std::move(done)]() mutable {
+    if (is_closed_) return std::move(done)(local_refusal("the node is stopping"));
+    local_requests_[connection] = std::move(done);
+    // The sequence 0 would count as an authentication with a certificate.
+    on_request({connection, 1}, context, std::move(frame));
+  });
+  return connection;
+}
+
+void ShardHost::cancel_local_request(broker::ConnectionId connection) {
+  loop_.post([this, connection] {
+    end_local_request(connection, local_refusal("the request was cancelled"));
+    after_shard();
+  });
+}
+
+void ShardHost::end_local_request(broker::ConnectionId connection, broker::Reply reply) {
+  const auto request = local_requests_.extract(connection);
+  if (request.empty()) return;
+  shard_->on_connection_closed(now(), connection);
+  std::move(request.mapped())(std::move(reply));
+}
+
 void ShardHost::close() {
+  is_closed_ = true;
+  while (!local_requests_.empty())
+    end_local_request(local_requests_.begin()->first, local_refusal("the node is stopping"));
   shard_->close(now());
   after_shard();
 }
@@ -102,7 +143,11 @@ void ShardHost::close() {
 void ShardHost::after_shard() {
   while (!replies_.empty()) {
     for (auto& [request, reply] : std::exchange(replies_, {})) {
-      exits_.reply(request, std::move(reply));
+      if (request.connection.value() >= kFirstLocalConnection) {
+        end_local_request(request.connection, std::move(reply));
+      } else {
+        exits_.reply(request, std::move(reply));
+      }
     }
   }
   const auto deadline = shard_->next_deadline();

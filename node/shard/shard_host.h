@@ -2,6 +2,8 @@
 
 #include <absl/functional/any_invocable.h>
 
+#include <atomic>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -58,6 +60,13 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void post(std::vector<broker::ShardMessage> messages);
   /// The same for messages that may wait for the next message or tick.
   void post_without_wakeup(std::vector<broker::ShardMessage> messages);
+  using OnLocalReply = absl::AnyInvocable<void(broker::Reply) &&>;
+  /// Handles a Kafka request from within this node, as if it had a connection of its own. Calls
+  /// `done` on the loop. Any thread.
+  broker::ConnectionId post_local_request(broker::RequestContext context, SharedBytes frame,
+                                          OnLocalReply done);
+  /// Any thread.
+  void cancel_local_request(broker::ConnectionId connection);
   /// Closes the shard's logs: see Shard::close. On the loop.
   void close();
 
@@ -93,6 +102,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
   void post_after(Duration delay, std::vector<broker::ShardMessage> messages);
   void after_shard();
+  void end_local_request(broker::ConnectionId connection, broker::Reply reply);
   void end_turn_later();
   void end_turn();
   void receive(std::vector<broker::ShardMessage> messages);
@@ -111,6 +121,9 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<ShardHost*> shards_;
   std::unique_ptr<broker::Shard> shard_;
   std::unique_ptr<Timer> timer_;
+  std::atomic<std::uint64_t> local_request_count_ = 0;
+  std::map<broker::ConnectionId, OnLocalReply> local_requests_;
+  bool is_closed_ = false;
   // Gathered until the shard has returned, or until the end of the turn:
   std::vector<std::pair<broker::RequestId, broker::Reply>> replies_;
   std::vector<std::vector<broker::ShardMessage>> outboxes_;  // by shard

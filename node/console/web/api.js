@@ -20,10 +20,10 @@ const storage = (() => {
 })();
 
 /** @returns {Promise<Reply>} */
-async function send(method, path, authorization = storage[TOKEN_KEY] && `Bearer ${storage[TOKEN_KEY]}`) {
+async function send(method, path, timeoutMs = TIMEOUT_MS, authorization = storage[TOKEN_KEY] && `Bearer ${storage[TOKEN_KEY]}`) {
   try {
     const headers = authorization ? { Authorization: authorization } : {};
-    const response = await fetch(`api/v1/${path}`, { method, headers, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    const response = await fetch(`api/v1/${path}`, { method, headers, signal: AbortSignal.timeout(timeoutMs) });
     const isJson = response.headers.get('Content-Type') === 'application/json';
     const error = response.status === 431 ? 'the name is too long for an address; use the millrace command' : `the response has the status ${response.status}`;
     const body = isJson ? await response.json() : { error };
@@ -33,15 +33,15 @@ async function send(method, path, authorization = storage[TOKEN_KEY] && `Bearer 
   }
 }
 
-/** @type {(path: string, params?: object) => Promise<Reply>} */
-export const get = (path, params = {}) => send('GET', path + queryText(params));
+/** @type {(path: string, params?: object, timeoutMs?: number) => Promise<Reply>} */
+export const get = (path, params = {}, timeoutMs = TIMEOUT_MS) => send('GET', path + queryText(params), timeoutMs);
 
 export const hasToken = () => Boolean(storage[TOKEN_KEY]);
 export const forgetToken = () => delete storage[TOKEN_KEY];
 
 /** @type {(user: string, password: string) => Promise<Reply>} */
 export async function logIn(user, password) {
-  const reply = await send('POST', 'session', `Basic ${btoa(String.fromCodePoint(...new TextEncoder().encode(`${user}:${password}`)))}`);
+  const reply = await send('POST', 'session', TIMEOUT_MS, `Basic ${btoa(String.fromCodePoint(...new TextEncoder().encode(`${user}:${password}`)))}`);
   if (reply.data) storage[TOKEN_KEY] = reply.data.token;
   return reply;
 }

@@ -7,6 +7,7 @@ import { canSee, failureNotice, header, missingNotices, quorumNotice } from './f
 import { groupPage, groupsPage } from './groups.js';
 import { loginPage } from './login.js';
 import { overviewPage } from './overview.js';
+import { recordPage, recordsPage } from './records.js';
 import { topicPage, topicsPage } from './topics.js';
 import { trafficPage } from './traffic.js';
 
@@ -21,16 +22,20 @@ const TYPING_PAUSE_MS = 150;
  * @property {(params: object, session: object) => Record<string, [string, object]>} requests by name: path and parameters
  * @property {(replies: Replies, params: object) => import('./dom.js').Child} render `replies.cluster` is there if the user may see it
  * @property {(replies: Replies) => void} [afterRender]
+ * @property {(form: HTMLFormElement) => void} [onSubmit]
+ * @property {(target: Element) => void} [onClick]
+ * @property {() => void} [leave] for a page with its own state, which sends the event "redraw" when that changes
  */
 
 /** @type {Map<string, Page>} */
 const PAGES = new Map([
   ['', overviewPage], ['topics', topicsPage], ['topic', topicPage], ['groups', groupsPage], ['group', groupPage],
   ['clients', clientsPage], ['traffic', trafficPage], ['reassignments', reassignmentsPage], ['mirrors', mirrorsPage], ['transactions', transactionsPage],
+  ['records', recordsPage], ['record', recordPage],
 ]);
 
 const [headerArea, notices, main] = ['header', 'notices', 'main'].map((id) => document.getElementById(id));
-const state = { session: null, loginError: null, shownKey: null, updatedAt: null, generation: 0, timer: 0 };
+const state = { session: null, loginError: null, shown: null, shownKey: null, updatedAt: null, generation: 0, timer: 0 };
 
 /** Draws into `main`; from scratch if `key` names another page than the last time. */
 function show(key, title, content) {
@@ -63,12 +68,18 @@ function draw(page, params, replies) {
   update(headerArea, header(state.session, failure ? null : replies.cluster?.data, page.tab));
   update(notices, failure ? failureNotice(failure.error, state.updatedAt) : [quorumNotice(replies.cluster?.data), missingNotices(Object.values(replies))]);
   if (failure) return;
+  if (state.shown?.page !== page || state.shown.replies.session.data.principal !== state.session.principal || !canSee(state.session)) state.shown?.page.leave?.();
+  state.shown = canSee(state.session) ? { page, params, replies } : null;
   if (!canSee(state.session)) {
     state.updatedAt = null;
     show('login', 'Log in', loginPage(state.session, state.loginError));
     return;
   }
   state.updatedAt = Date.now();
+  drawPage(state.shown);
+}
+
+function drawPage({ page, params, replies }) {
   show(`${page.tab}/${page.title(params)}`, page.title(params), page.render(replies, params));
   page.afterRender?.(replies);
 }
@@ -104,16 +115,18 @@ async function onLogin(form) {
 }
 
 window.addEventListener('hashchange', refresh);
+window.addEventListener('redraw', () => state.shown && drawPage(state.shown));
+main.addEventListener('click', (event) => state.shown?.page.onClick?.(event.target));
 matchMedia('(prefers-color-scheme: dark)').addEventListener('change', refresh);
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
 document.addEventListener('input', (event) => event.target.type === 'search' && onSearch(event.target));
 document.addEventListener('submit', (event) => {
   event.preventDefault();
-  onLogin(event.target);
+  (state.shown?.page.onSubmit ?? onLogin)(event.target);
 });
 document.addEventListener('click', (event) => event.target.id === 'log-out' && api.logOut().then(refresh));
 document.addEventListener('keydown', (event) => {
-  const field = main.querySelector('input[type=search]');
+  const field = main.querySelector('input[type=search], input[name=grep]');
   if (event.key !== '/' || !field || event.target instanceof HTMLInputElement) return;
   event.preventDefault();
   field.focus();
