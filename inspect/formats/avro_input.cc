@@ -21,7 +21,7 @@ Result<Number> read_avro_number(avro_reader_t reader, avro_value_t& value,
 
 AvroInput::AvroInput(std::string_view payload)
     : payload_size_(std::ssize(payload)),
-      reader_(avro_reader_memory(payload.data(), std::ssize(payload))) {
+      reader_(avro_reader_memory(payload.data(), static_cast<std::int64_t>(payload.size()))) {
   CHECK(reader_ != nullptr && avro_generic_long_new(&long_, 0) == 0 &&
         avro_generic_float_new(&float_, 0) == 0 && avro_generic_double_new(&double_, 0) == 0);
 }

@@ -5,6 +5,8 @@ millrace_fuzzer(fuzz_metadata_codec metadata_codec_fuzz.cc
   RUNS 20000 DEPS millrace_controller_test_support millrace_metadata_log)
 millrace_fuzzer(fuzz_record_batch record_batch_fuzz.cc RUNS 20000 DEPS millrace_records_test_support)
 millrace_fuzzer(fuzz_storage storage_fuzz.cc RUNS 1000 DEPS millrace_sim)
+millrace_fuzzer(fuzz_schema_decoders schema_decoders_fuzz.cc RUNS 20000 DEPS millrace_inspect)
+millrace_fuzzer(fuzz_record_filter record_filter_fuzz.cc RUNS 20000 DEPS millrace_inspect millrace::re2)
 
 # These compile the few files that they test. The libraries broker and peer would double the time of the ASan build.
 set(top ${CMAKE_SOURCE_DIR})

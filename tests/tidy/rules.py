@@ -58,6 +58,9 @@ EXCEPTIONS = {
     "storage/tier/index_codec.cc": ["proto/tier.pb.h"],
     "storage/tier/backup_codec.cc": ["proto/tier.pb.h"],
     "node/console/report_codec.cc": ["proto/console.pb.h"],
+    "node/console/records/scan_codec.cc": ["proto/console_records.pb.h"],
+    "node/console/records/shard_source.cc": ["proto/kafka/codec/frame.h", "proto/kafka/messages/fetch.h",
+                                             "proto/kafka/messages/list_offsets.h"],
 }
 
 # Headers of libraries, by the folders and files that may include them. What is not named here is
@@ -69,12 +72,14 @@ LIBRARIES = {
                                        "controller/metadata/commands", "controller/metadata/entries", "node/peer",
                                        "node/replication/frame_codec.cc", "node/replication/share_codec.cc",
                                        "node/console/report_codec.cc", "storage/tier/index_codec.cc",
-                                       "storage/tier/backup_codec.cc", "inspect/formats/protobuf_decoder.cc"],
+                                       "storage/tier/backup_codec.cc", "inspect/formats/protobuf_decoder.cc",
+                                       "node/console/records/scan_codec.cc"],
     r"avro(/.*|\.h)": ["inspect/formats"],
     r"yaml-cpp/.*": ["cli/apply", "tests"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
-                "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc", "inspect/record_filter.cc"],
+                "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc", "inspect/record_filter.cc",
+                "tests/fuzz"],
     r"cjose/.*": ["security/oauth", "tests"],
     r"curl/.*": ["security/web", "tests"],
     r"pugixml\.hpp": ["security/aws", "node/s3"],
