@@ -7,6 +7,7 @@
 
 #include "cli/run.h"
 #include "cli/terminal.h"
+#include "inspect/child/decoder_main.h"
 
 namespace {
 
@@ -33,6 +34,7 @@ std::optional<std::string> environment_variable(const char* name) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  if (const auto code = millrace::inspect::maybe_run_decoder(argc, argv)) return *code;
   std::ios::sync_with_stdio(false);
   millrace::cli::Io io{.in = std::cin,
                        .out = std::cout,

@@ -91,6 +91,10 @@ void hide_passwords(int argc, char** argv) {
     const std::string_view argument(argv[i]);
     const auto at = find_password(argument);
     if (at != std::string_view::npos) std::memset(argv[i] + at, '*', argument.size() - at);
+    const auto scheme_end = argument.find("://");
+    const auto user_info_end = argument.rfind('@');
+    if (user_info_end != std::string_view::npos && scheme_end < user_info_end)
+      std::fill(argv[i] + scheme_end + 3, argv[i] + user_info_end, '*');
   }
 }
 

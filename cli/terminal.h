@@ -10,8 +10,8 @@ namespace millrace::cli {
 std::optional<std::string> ask_secret_at_terminal(const std::string& question);
 
 /// Overwrites passwords in the arguments of this process, which everybody on the machine can read:
-/// those of `-X sasl.password=...` and of `--add-scram`. Other processes can read them until this
-/// call.
+/// those of `-X sasl.password=...`, of `--add-scram` and in URLs. Other processes can read them
+/// until this call.
 void hide_passwords(int argc, char** argv);
 
 }  // namespace millrace::cli

@@ -15,12 +15,16 @@
 #include "cli/records/preflight.h"
 #include "cli/records/record_format.h"
 #include "cli/records/record_json.h"
+#include "cli/records/record_selector.h"
 #include "cli/text/encoding.h"
 
 namespace millrace::cli {
 namespace {
 
 constexpr std::size_t kWriteBytes = 64 * 1024;
+// Records are decoded and printed in batches, which end at one of these limits.
+constexpr long long kBatchRecordsMax = 1000;
+constexpr std::size_t kBatchBytes = kWriteBytes / 2;
 constexpr int kQuietMs = 100;
 
 // Records as -o and -f say, gathered into larger writes.
@@ -32,10 +36,10 @@ class RecordWriter {
   void write(const Record& record) {
     switch (format_) {
       case OutputFormat::kJson:
-        buffer_ += record_json(record).dump() + "\n";
+        buffer_ += record_json_line(record);
         break;
       case OutputFormat::kYaml:
-        buffer_ += "---\n" + yaml_text(record_json(record));
+        buffer_ += "---\n" + yaml_text(Json::parse(record_json_line(record)));
         break;
       case OutputFormat::kTsv:
         write_tsv(record);
@@ -51,7 +55,6 @@ class RecordWriter {
     buffer_.clear();
   }
   [[nodiscard]] bool broken() const { return !out_.good(); }
-  [[nodiscard]] bool has_written_all() const { return buffer_.empty() && !broken(); }
 
  private:
   void write_tsv(const Record& record) {
@@ -95,12 +98,18 @@ Answer<RecordWriter> writer_of(Context& context) {
   return RecordWriter(output, std::move(*text), context.io().out);
 }
 
-Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const OffsetSpec& offset) {
+bool waits_for_ends(const Invocation& invocation) {
+  return invocation.has("--exit-at-end") || invocation.has("--until");
+}
+
+Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const OffsetSpec& offset,
+                                                  const ReadLimit& limit) {
   const auto& invocation = context.invocation();
   MemberOptions options{.topic = invocation.arguments().front(),
                         .group = invocation.text_or("--group", ""),
                         .begins_at_end = offset.kind == OffsetSpec::Kind::kEnd,
-                        .quick_end = invocation.has("--exit-at-end")};
+                        .quick_end = waits_for_ends(invocation),
+                        .limit = limit};
   if (options.group.empty()) return problem(usage_problem("--group", "--group needs a name"));
   if (invocation.has("--partition")) {
     return problem(usage_problem(
@@ -131,20 +140,26 @@ Answer<std::unique_ptr<RecordSource>> open_share_member(Context& context) {
         other, fmt::format("{} does not go with --share-group", other),
         "a new share group starts at its share.auto.offset.reset; millrace group seek resets one"));
   }
+  for (const char* other : {"--until", "--key", "--grep"}) {
+    if (!invocation.has(other)) continue;
+    return problem(usage_problem(
+        other, fmt::format("{} does not go with --share-group", other),
+        "the group would lose the records that are not printed; search without --share-group"));
+  }
   CLI_TRY(check_topic_is_usable(context, options.topic, {}));
   CLI_LET(client, context.client());
   return join_share_group(*client, std::move(options));
 }
 
-Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context) {
+Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context, const ReadLimit& limit) {
   const auto& invocation = context.invocation();
   if (invocation.has("--share-group")) return open_share_member(context);
   const auto& topic = invocation.arguments().front();
   const auto offset = parse_offset_spec(invocation.text_or("--offset", "start"), wall_now());
   if (!offset) return problem(offset.error());
-  if (invocation.has("--group")) return open_member(context, *offset);
+  if (invocation.has("--group")) return open_member(context, *offset, limit);
   Consumer::Options options{
-      .topic = topic, .offset = *offset, .quick_end = invocation.has("--exit-at-end")};
+      .topic = topic, .offset = *offset, .quick_end = waits_for_ends(invocation), .limit = limit};
   std::vector<long long> partitions;
   for (const auto& text : invocation.all("--partition")) partitions.push_back(std::stoll(text));
   for (const auto partition : partitions) {
@@ -154,41 +169,70 @@ Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context) {
   return Consumer::open(context.globals(), std::move(options));
 }
 
-Answer<void> copy_records(Context& context, RecordSource& consumer, RecordWriter& writer) {
+std::size_t payload_bytes(const Record& record) {
+  std::size_t bytes =
+      shown_key(record).value_or("").size() + shown_value(record).value_or("").size();
+  for (const auto& [name, value] : record.headers)
+    bytes += name.size() + (value ? value->size() : 0);
+  return bytes;
+}
+
+/// Waits only for the first record. Returns the last event; `batch` is valid after a problem too.
+Answer<RecordSource::Event> read_batch(RecordSource& consumer, long long records_max, int wait_ms,
+                                       std::vector<Record>& batch) {
+  batch.clear();
+  for (std::size_t bytes = 0; bytes < kBatchBytes && std::ssize(batch) < records_max;) {
+    Record record;
+    CLI_LET(event, consumer.next(record, batch.empty() ? wait_ms : 0));
+    if (event != RecordSource::Event::kRecord) return event;
+    bytes += payload_bytes(record);
+    batch.push_back(std::move(record));
+  }
+  return RecordSource::Event::kRecord;
+}
+
+Answer<void> copy_records(Context& context, const ReadLimit& limit, RecordSource& consumer,
+                          RecordSelector& selector, RecordWriter& writer) {
   const auto& invocation = context.invocation();
   const bool exit_at_end = invocation.has("--exit-at-end");
+  // A group's member commits all that it has read, so it must not read beyond --num.
+  const bool reads_ahead = !invocation.has("--group") && !invocation.has("--share-group");
   auto left = invocation.integer("--num").value_or(std::numeric_limits<long long>::max());
-  Record record;
+  std::vector<Record> batch;
   int wait_ms = 0;
-  while (left > 0 && !context.interrupted() && !writer.broken()) {
-    const auto event = consumer.next(record, wait_ms);
-    if (!event) return problem(event.error());
-    wait_ms = 0;
-    if (*event == RecordSource::Event::kRecord) {
+  while (!context.interrupted() && !writer.broken()) {
+    const auto records_max = reads_ahead ? kBatchRecordsMax : std::min(left, kBatchRecordsMax);
+    const auto event = read_batch(consumer, records_max, wait_ms, batch);
+    selector.select(batch, [&](const Record& record) {
       writer.write(record);
-      --left;
-    } else {
-      // Nothing is waiting: show what there is before waiting for more.
-      writer.flush();
-      wait_ms = kQuietMs;
-    }
-    if (writer.has_written_all()) consumer.on_written();
-    if (*event == RecordSource::Event::kAllAtEnd && exit_at_end) return {};
+      return --left > 0 && !writer.broken();
+    });
+    writer.flush();
+    if (!writer.broken()) consumer.on_written();
+    if (left == 0) break;
+    if (!event) return problem(event.error());
+    if (*event == RecordSource::Event::kAllAtEnd &&
+        (exit_at_end || consumer.is_at_limit() || limit.exits_at_end(wall_now())))
+      break;
+    wait_ms = *event == RecordSource::Event::kRecord ? 0 : kQuietMs;
   }
   return {};
 }
 
+Answer<void> print_records(Context& context) {
+  const auto until = context.invocation().text("--until");
+  CLI_LET(limit, until ? parse_read_limit(*until, wall_now()) : ReadLimit());
+  CLI_LET(writer, writer_of(context));
+  CLI_LET(selector, RecordSelector::create(context));
+  CLI_LET(consumer, open_consumer(context, limit));
+  const auto done = copy_records(context, limit, *consumer, selector, writer);
+  selector.finish();
+  return done ? consumer->finish() : done;
+}
+
 std::vector<Problem> consume(Context& context) {
   context.catch_interrupt();
-  auto writer = writer_of(context);
-  if (!writer) return {writer.error()};
-  auto consumer = open_consumer(context);
-  if (!consumer) return {consumer.error()};
-  const auto done = copy_records(context, **consumer, *writer);
-  writer->flush();
-  if (writer->has_written_all()) (*consumer)->on_written();
-  if (!done) return {done.error()};
-  if (const auto finished = (*consumer)->finish(); !finished) return {finished.error()};
+  if (const auto done = print_records(context); !done) return {done.error()};
   return {};
 }
 
@@ -199,9 +243,20 @@ std::vector<Option> consume_options() {
        .text = "where to begin: start, end, an offset N, -N for the last N records of each "
                "partition, or @TIME, such as @2026-11-20T12:00 (UTC), @-15m or milliseconds",
        .fallback = "start"},
+      {.names = "--until",
+       .value = "OFFSET",
+       .text = "stop each partition before this offset N or @TIME, or at its end. A time in the "
+               "future is waited for"},
+      {.names = "--key",
+       .value = "KEY",
+       .text = "print only records with exactly this key; \\xHH stands for a byte"},
+      {.names = "--grep",
+       .value = "REGEX",
+       .text = "print only records with a match of this RE2 expression in the key, the value or a "
+               "header; (?i) ignores case"},
       {.names = "-n,--num",
        .value = "N",
-       .text = "stop after N records",
+       .text = "stop after printing N records",
        .kind = ValueKind::kInteger,
        .min = 1,
        .max = std::numeric_limits<long long>::max()},
@@ -230,6 +285,13 @@ std::vector<Option> consume_options() {
       {.names = "--key-delimiter",
        .value = "TEXT",
        .text = "print the key and this text before each value"},
+      {.names = "--schema-registry",
+       .value = "URL",
+       .text = "print and search Avro, Protobuf and JSON Schema records as JSON, with the schemas "
+               "of this registry. MILLRACE_SCHEMA_REGISTRY_USER_INFO may hold USER:PASSWORD"},
+      {.names = "--schema-registry-ca",
+       .value = "FILE",
+       .text = "PEM file with the CAs of the registry, in place of the system's"},
   };
 }
 
@@ -240,7 +302,8 @@ Command consume_command() {
       .path = "consume",
       .summary = "Read records to standard output",
       .details =
-          "Without --group no offsets are committed. With -o json it prints one object a line; if "
+          "Without --group no offsets are committed; with it, also those of records that --key or "
+          "--grep skips. With -o json it prints one object a line; if "
           "reading fails, the last line is a document with `errors`.",
       .argument = {.name = "TOPIC", .text = "topic to read", .min = 1, .max = 1, .is_topic = true},
       .options = consume_options(),
@@ -249,7 +312,11 @@ Command consume_command() {
                    {"millrace consume orders --offset -10 -f '%p/%o %k=%s\\n'",
                     "the last ten of each partition, then new records"},
                    {"millrace consume orders --offset @-1h -e -o json | jq .value",
-                    "the last hour"}},
+                    "the last hour"},
+                   {"millrace consume orders --offset @-2h --until @-1h --grep '(?i)refund'",
+                    "search one hour"},
+                   {"millrace consume orders --key 4711 -e --schema-registry http://localhost:8081",
+                    "the records of one key, decoded"}},
       .stream = consume,
       .refused_formats = {OutputFormat::kWide, OutputFormat::kName},
   };

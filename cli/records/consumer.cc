@@ -119,6 +119,7 @@ Answer<Consumer::Event> Consumer::next(Record& record, int wait_ms) {
 }
 
 Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, Record& record) {
+  if (at_limit_.contains(message.partition)) return Event::kNothing;
   switch (message.err) {
     case RD_KAFKA_RESP_ERR_NO_ERROR:
       last_news_ = std::chrono::steady_clock::now();
@@ -126,7 +127,10 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
       behind_stable_end_.erase(message.partition);
       asked_.erase(message.partition);
       fill_record(options_.topic, message, record);
-      return Event::kRecord;
+      if (!options_.limit.is_reached_by(record)) return Event::kRecord;
+      at_limit_.insert(message.partition);
+      rd_pause(handle_.get(), options_.topic, message.partition);
+      [[fallthrough]];
     case RD_KAFKA_RESP_ERR__PARTITION_EOF:
       last_news_ = std::chrono::steady_clock::now();
       at_end_.insert(message.partition);
@@ -159,7 +163,7 @@ Answer<Consumer::Event> Consumer::on_quiet() {
     if (rd_fetched_high_watermark(handle_.get(), options_.topic, partition) >= offset)
       at_end_.insert(partition);
   }
-  if (!behind_stable_end_.empty() && at_end_.size() == started_.size()) return Event::kAllAtEnd;
+  if (at_end_.size() == started_.size()) return Event::kAllAtEnd;
   // librdkafka tries for ever what a node refuses for the moment, a broken log among it.
   const bool is_silent = std::chrono::steady_clock::now() - last_news_ >= timeout_;
   if (options_.quick_end && is_silent && !trouble_.down_since())

@@ -22,6 +22,7 @@ class Consumer final : public RecordSource {
     OffsetSpec offset;
     /// Ends are asked for more often: somebody waits for them.
     bool quick_end = false;
+    ReadLimit limit{};
   };
 
   static Answer<std::unique_ptr<Consumer>> open(const Globals& globals, Options options);
@@ -30,6 +31,7 @@ class Consumer final : public RecordSource {
   Consumer& operator=(const Consumer&) = delete;
 
   Answer<Event> next(Record& record, int wait_ms) override;
+  [[nodiscard]] bool is_at_limit() const override { return at_limit_.size() == started_.size(); }
 
  private:
   Consumer(const Globals& globals, Options options)
@@ -54,6 +56,7 @@ class Consumer final : public RecordSource {
       nullptr, rd_kafka_queue_destroy};
   std::set<std::int32_t> started_;
   std::set<std::int32_t> at_end_;
+  std::set<std::int32_t> at_limit_;  // these stay in at_end_
   /// Where reading begins behind an open transaction. librdkafka reports no end for these.
   PartitionOffsets behind_stable_end_;
   std::set<std::int32_t> asked_;  // silent for long, and their leaders said that all is well

@@ -58,16 +58,21 @@ class GroupMember final : public RecordSource, public RdTrouble {
       CLI_TRY(check_reachable(*this, options_.topic, timeout_));
       if (options_.quick_end && wait_ms > 0) note_commits_behind_stable_end();
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
-      assigned_[message->partition] = {message->offset, true};
+      Position& position = assigned_[message->partition];
+      if (!position.is_at_limit) position = {message->offset, true};
     } else {
       CLI_TRY(check(message->err, "read"));
-      assigned_[message->partition] = {message->offset + 1, false};
       fill_record(options_.topic, *message, record);
-      return Event::kRecord;
+      if (try_advance(record)) return Event::kRecord;
     }
     const bool are_all_at_end = std::all_of(assigned_.begin(), assigned_.end(),
                                             [](const auto& each) { return each.second.is_at_end; });
     return has_assignment_ && are_all_at_end ? Event::kAllAtEnd : Event::kNothing;
+  }
+
+  [[nodiscard]] bool is_at_limit() const override {
+    return !assigned_.empty() &&
+           std::ranges::all_of(assigned_, [](const auto& each) { return each.second.is_at_limit; });
   }
 
   void on_written() override {
@@ -100,7 +105,22 @@ class GroupMember final : public RecordSource, public RdTrouble {
     std::int64_t next = RD_KAFKA_OFFSET_INVALID;
     bool is_at_end = false;
     bool is_commit_checked = false;
+    bool is_at_limit = false;
   };
+
+  /// Returns false for a record at or after the limit, which must not be committed.
+  bool try_advance(const Record& record) {
+    Position& position = assigned_[record.partition.value()];
+    if (position.is_at_limit) return false;
+    if (!options_.limit.is_reached_by(record)) {
+      position = {record.offset.value() + 1, false};
+      return true;
+    }
+    position = {.next = record.offset.value(), .is_at_end = true, .is_at_limit = true};
+    has_paused_ = true;
+    rd_pause(handle_.get(), options_.topic, record.partition.value());
+    return false;
+  }
 
   /// librdkafka reports no end of a partition if the group's offset is past the start of an open
   /// transaction. Checked once for each partition that is silent after its first fetch.
@@ -135,6 +155,8 @@ class GroupMember final : public RecordSource, public RdTrouble {
       self.assigned_.erase(each.partition);
       if (is_assigned) self.assigned_.emplace(each.partition, Position());
     }
+    // A pause would outlive the assignment, and the partition would then never report its end.
+    if (!is_assigned && self.has_paused_) rd_kafka_resume_partitions(handle, partitions);
     const char* const protocol = rd_kafka_rebalance_protocol(handle);
     if (protocol == nullptr || std::string_view(protocol) != "COOPERATIVE") {
       rd_kafka_assign(handle, is_assigned ? partitions : nullptr);
@@ -160,6 +182,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
   const std::chrono::milliseconds timeout_;
   std::map<std::int32_t, Position> assigned_;
   bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
+  bool has_paused_ = false;
   bool has_timed_out_ = false;
   RdHandle handle_{nullptr, rd_kafka_destroy};
 };

@@ -12,6 +12,7 @@ struct MemberOptions {
   std::string group;
   bool begins_at_end = false;  // of partitions without a committed offset
   bool quick_end = false;
+  ReadLimit limit{};
 };
 
 /// Reads a topic as a member of a consumer group. It commits only what on_written() has confirmed:

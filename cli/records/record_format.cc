@@ -13,11 +13,11 @@ namespace {
 
 constexpr std::string_view kVerbs = "svSRkKtpoTh";
 
-std::int32_t length_or_null(const std::optional<std::string>& bytes) {
+std::int32_t length_or_null(std::optional<std::string_view> bytes) {
   return bytes ? static_cast<std::int32_t>(bytes->size()) : -1;
 }
 
-void append_length_prefix(const std::optional<std::string>& bytes, std::string& out) {
+void append_length_prefix(std::optional<std::string_view> bytes, std::string& out) {
   std::array<std::uint8_t, 4> prefix{};
   store_be<std::int32_t>(prefix.data(), length_or_null(bytes));
   out += as_text(prefix);
@@ -69,19 +69,19 @@ void RecordFormat::append_verb(char verb, const Record& record, std::string& out
   switch (verb) {
     case 's':
     case 'v':
-      out += record.value.value_or("");
+      out += shown_value(record).value_or("");
       break;
     case 'S':
-      out += std::to_string(length_or_null(record.value));
+      out += std::to_string(length_or_null(shown_value(record)));
       break;
     case 'R':
-      append_length_prefix(record.value, out);
+      append_length_prefix(shown_value(record), out);
       break;
     case 'k':
-      out += record.key.value_or("");
+      out += shown_key(record).value_or("");
       break;
     case 'K':
-      out += std::to_string(length_or_null(record.key));
+      out += std::to_string(length_or_null(shown_key(record)));
       break;
     case 't':
       out += record.topic;

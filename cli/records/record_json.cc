@@ -2,23 +2,10 @@
 
 #include <fmt/format.h>
 
-#include "base/utf8.h"
 #include "security/base64.h"
 
 namespace millrace::cli {
 namespace {
-
-void put_bytes(Json& object, const std::string& name, const std::string& encoding_name,
-               const std::optional<std::string>& bytes) {
-  if (!bytes) {
-    object[name] = nullptr;
-  } else if (is_utf8(*bytes)) {
-    object[name] = *bytes;
-  } else {
-    object[name] = to_base64(*bytes);
-    object[encoding_name] = "base64";
-  }
-}
 
 Problem not_a_record(const std::string& why) {
   return {ExitCode::kFailed, "INVALID_RECORD", "", why,
@@ -29,6 +16,15 @@ Answer<std::optional<std::string>> get_bytes(const Json& object, const std::stri
                                              const std::string& encoding_name) {
   const auto found = object.find(name);
   if (found == object.end() || found->is_null()) return std::optional<std::string>();
+  // The topic's consumers could not read the JSON in place of the original bytes.
+  if (object.contains(name + "_schema") && !object.contains(name + "_error") &&
+      object[name + "_schema"].contains("id")) {
+    return problem(
+        {ExitCode::kFailed, "INVALID_RECORD", "",
+         fmt::format("the {} was decoded with a schema, and produce cannot encode it", name),
+         fmt::format("consume without --schema-registry, or remove {}_schema to write JSON",
+                     name)});
+  }
   // Numbers and objects are taken as their JSON text.
   if (!found->is_string()) return std::optional<std::string>(found->dump());
   auto text = found->get<std::string>();
@@ -61,23 +57,6 @@ Answer<std::vector<RecordHeader>> get_headers(const Json& object) {
 }
 
 }  // namespace
-
-Json record_json(const Record& record) {
-  Json json = {{"topic", record.topic},
-               {"partition", record.partition.value()},
-               {"offset", record.offset.value()},
-               {"timestamp", record.timestamp.value()}};
-  put_bytes(json, "key", "key_encoding", record.key);
-  put_bytes(json, "value", "value_encoding", record.value);
-  Json headers = Json::array();
-  for (const auto& [name, value] : record.headers) {
-    Json header = {{"key", name}};
-    put_bytes(header, "value", "encoding", value);
-    headers.push_back(std::move(header));
-  }
-  json["headers"] = std::move(headers);
-  return json;
-}
 
 Answer<Record> record_from_json(std::string_view line) {
   if (is_too_deep(line))

@@ -7,13 +7,9 @@
 #include "cli/output/shape.h"
 #include "cli/problem.h"
 #include "cli/records/record.h"
+#include "inspect/record_json.h"
 
 namespace millrace::cli {
-
-/// A record as consume prints it and produce --format json reads it. Keys, values and header values
-/// that are not UTF-8 are base64, and "key_encoding", "value_encoding" or a header's "encoding"
-/// says so.
-Json record_json(const Record& record);
 
 /// Fields that a record to produce does not have (topic, partition, offset) are ignored, so that
 /// the output of consume can be produced again.

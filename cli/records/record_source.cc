@@ -59,6 +59,13 @@ Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTroubl
   return configuration;
 }
 
+void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partition) {
+  auto* const list = rd_kafka_topic_partition_list_new(1);
+  rd_kafka_topic_partition_list_add(list, topic.c_str(), partition);
+  rd_kafka_pause_partitions(handle, list);
+  rd_kafka_topic_partition_list_destroy(list);
+}
+
 bool is_transient(rd_kafka_resp_err_t error) {
   return error == RD_KAFKA_RESP_ERR__TRANSPORT || error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN ||
          error == RD_KAFKA_RESP_ERR__TIMED_OUT;

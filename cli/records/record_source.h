@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/records/rdkafka.h"
+#include "cli/records/read_limit.h"
 #include "cli/records/record.h"
 
 namespace millrace::cli {
@@ -20,6 +21,8 @@ class RecordSource {
   /// Fills `record`, waiting at most `wait_ms`. kAllAtEnd comes when the last partition reached its
   /// end. Problems: errors that end reading, such as an offset out of range.
   virtual Answer<Event> next(Record& record, int wait_ms) = 0;
+  /// Whether every partition has reached its ReadLimit, so that no record can follow.
+  [[nodiscard]] virtual bool is_at_limit() const { return false; }
   /// All records so far have been written to the output.
   virtual void on_written() {}
   /// After the last record.
@@ -30,6 +33,8 @@ class RecordSource {
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,
                                                 bool quick_end);
 void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
+/// Stops fetching a partition that has reached its ReadLimit.
+void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partition);
 /// Whether librdkafka recovers from the error by itself.
 bool is_transient(rd_kafka_resp_err_t error);
 /// A problem when no node could be reached for `timeout`, or authentication has failed.

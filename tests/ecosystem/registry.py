@@ -3,7 +3,9 @@
 import json
 import shutil
 
-from support import HERE, Run, free_ports, jars, java_of, request, require
+from support import HERE, Run, free_ports, harness, jars, java_of, request, require
+
+from harness import serializers  # after support, which makes it importable
 
 JAVA_VERSION = 21
 SUBJECT = "orders-value"
@@ -44,5 +46,11 @@ def check(run: Run) -> None:
     require([each["id"] for each in found] == ids, f"the ids are {[each['id'] for each in found]} and were {ids}")
     require([json.loads(each["schema"]) for each in found] == list(map(json.loads, SCHEMAS)), f"the schemas are not what was registered: {found}")
     require(request(versions, {"schema": SCHEMAS[0]})["id"] == ids[0], "a schema that is registered again has another id")
-    program.stop()
     run.say(f"{len(SCHEMAS)} versions of a schema are there with their ids after the registry was killed and started again")
+
+    harness.fetch.fetch("python")
+    serializers.write(run.node, "serialized", api)
+    decoded = serializers.read(run.node, "serialized", api)
+    require(decoded == serializers.EXPECTED, f"millrace consume has decoded the records as {decoded}")
+    program.stop()
+    run.say("millrace consume decodes the records of confluent-kafka's Avro, Protobuf and JSON Schema serializers")

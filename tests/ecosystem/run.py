@@ -27,7 +27,7 @@ PROGRAMS = {
     "share_scripts": "Kafka's scripts for share groups: consume, list, describe, reset and delete",
     "dead_letters": "a share group's dead letters are those that Apache Kafka writes for the same input",
     "franz_go": "franz-go's own tests of share groups",
-    "registry": "Apicurio Registry, with its schemas in Kafka's topics: versions of a schema outlive the registry",
+    "registry": "Apicurio Registry, with its schemas in Kafka's topics: they outlive the registry, and millrace consume decodes with them",
     "admin": "the calls by which kafka-ui and AKHQ manage a cluster; prints those that fail",
     "burrow": "Burrow: reads __consumer_offsets itself and shows how far a stopped group is behind",
     "lag": "two monitors of lag, of which one reads __consumer_offsets itself: how far a stopped group is behind",

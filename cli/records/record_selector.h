@@ -1,0 +1,39 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <span>
+
+#include "cli/context.h"
+#include "cli/records/record.h"
+#include "inspect/record_decoder.h"
+#include "inspect/record_filter.h"
+
+namespace millrace::cli {
+
+/// Applies --schema-registry, --key and --grep to the records that `consume` has read.
+class RecordSelector {
+ public:
+  /// Further keys and values that cannot be decoded are only counted.
+  static constexpr std::int64_t kWarningsMax = 10;
+
+  /// `context` outlives the result.
+  static Answer<RecordSelector> create(Context& context);
+
+  /// Passes the matching records to `on_match` until it returns false. It moves from `records`.
+  void select(std::span<Record> records, const std::function<bool(const Record&)>& on_match);
+  /// Reports how many warnings were left out.
+  void finish();
+
+ private:
+  explicit RecordSelector(std::ostream& err) : err_(err) {}
+  void maybe_warn(const Record& record, std::string_view part,
+                  const std::optional<inspect::Decoded>& decoded);
+
+  std::ostream& err_;
+  inspect::RecordFilter filter_;
+  std::unique_ptr<inspect::RecordDecoder> decoder_;  // null without a registry
+  std::int64_t failures_ = 0;
+};
+
+}  // namespace millrace::cli

@@ -1,0 +1,203 @@
+#!/usr/bin/python3
+"""millrace consume with --until, --key, --grep and --schema-registry."""
+
+import base64
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+import unittest
+from unittest import mock
+
+import harness
+from harness import serializers, tls_files
+from harness.schema_registry import MockRegistry, framed
+
+LINKED_LIST = '{"type": "record", "name": "Link", "fields": [{"name": "next", "type": ["null", "Link"]}]}'
+
+
+class ConsumeTest(harness.NodeTest):
+    def setUp(self):
+        self.topic = self._testMethodName
+
+    def produce(self, records, *options):
+        self.node.millrace("produce", self.topic, "--format", "json", *options, stdin="".join(json.dumps(each) + "\n" for each in records))
+
+    def consume(self, *options, check=True):
+        return self.node.millrace("consume", self.topic, *options, check=check)
+
+    def follow(self, *options):
+        process = self.enterContext(subprocess.Popen(
+            [harness.BIN / "millrace", "consume", self.topic, "-b", self.node.address, *options], stdout=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        return process
+
+
+class SelectionTest(ConsumeTest):
+    """The partitions hold a0 to a5, b0 and b1, and nothing."""
+
+    def setUp(self):
+        super().setUp()
+        self.node.create_topic(self.topic, 3)
+        self.start_ms = int(time.time() - 60) * 1000
+        for partition, name, count in (("0", "a", 6), ("1", "b", 2)):
+            self.produce([{"key": f"k{i % 2}", "value": f"{name}{i}", "timestamp": self.start_ms + i, "headers": {"trace": f"t-{name}"}}
+                          for i in range(count)], "-p", partition)
+
+    def values(self, options):
+        return " ".join(sorted(self.consume(*options.split()).stdout.split()))
+
+    def test_flags_combine(self):
+        for options, expected in {
+            "--until 3": "a0 a1 a2 b0 b1",
+            "--until 0": "",
+            "--offset 4 --until 100 -p 0": "a4 a5",
+            f"--offset @{self.start_ms + 1} --until @{self.start_ms + 3}": "a1 a2 b1",
+            "--offset end --until @-1s": "",
+            "--offset -3 --until 5 --key k1": "a3 b1",
+            r"-e --key k\x30": "a0 a2 a4 b0",
+            "-e --key k": "",
+            "-e --grep t-b": "b0 b1",
+            "-e --grep (?i)^A[34] --key k0": "a4",
+            "--grep a[2-5] -n 2 -f %o\\n": "2 3",
+        }.items():
+            with self.subTest(options):
+                self.assertEqual(self.values(options), expected)
+
+    def test_a_group_continues_where_it_has_stopped(self):
+        self.assertEqual(self.values("-g g --until 2"), "a0 a1 b0 b1")
+        self.assertEqual(self.values("-g g --key k1 -n 1"), "a3")
+        self.assertEqual(self.values("-g g -e"), "a4 a5")
+
+    def test_a_time_in_the_future_is_waited_for(self):
+        until_ms = self.start_ms + 1_800_000
+        process = self.follow("-p", "1", "--offset", "1", "--until", f"@{until_ms}")
+        self.assertEqual(process.stdout.readline(), "b1\n")
+        self.produce([{"value": "new"}, {"value": "late", "timestamp": until_ms}, {"value": "after"}], "-p", "1")
+        self.assertEqual((process.wait(harness.COMMAND_SECONDS), process.stdout.read()), (0, "new\n"))
+        until = int(time.time()) + 2
+        self.assertEqual(self.values(f"-p 2 --until @{until * 1000}"), "")
+        self.assertGreaterEqual(time.time(), until)
+
+    def test_mistakes_are_usage_errors(self):
+        for options, expected in {
+            "--until end": "--exit-at-end",
+            "--until @noon": "--until",
+            "--grep (": "missing )",
+            r"--key \q": "not an escape",
+            "--share-group s --grep a": "would lose",
+            "--share-group s --key a": "would lose",
+            "--share-group s --until 1": "would lose",
+            "--schema-registry localhost": "http[s]://",
+            "--schema-registry-ca x": "needs --schema-registry",
+            "--schema-registry https://localhost --schema-registry-ca /no/such": "cannot read /no/such",
+        }.items():
+            with self.subTest(options):
+                done = self.consume("-e", *options.split(), check=False)
+                self.assertEqual(done.returncode, 2)
+                self.assertIn(expected, done.stderr)
+
+
+class DecodingTest(ConsumeTest):
+    maxDiff = None
+
+    def setUp(self):
+        super().setUp()
+        self.registry = self.enterContext(MockRegistry())
+
+    def write(self, values):
+        self.node.create_topic(self.topic, max_message_bytes=30_000_000)
+        self.produce([{"value": base64.b64encode(value).decode(), "value_encoding": "base64"} for value in values],
+                     "-X", "message.max.bytes=30000000")
+
+    def write_numbers(self, *numbers):
+        schema_id = self.registry.register("number", '"int"')
+        self.write(framed(schema_id, bytes([2 * number])) for number in numbers)
+
+    def decode(self, *options):
+        return self.consume("-e", "--schema-registry", self.registry.url, *options)
+
+    def test_records_of_the_three_serializers(self):
+        serializers.write(self.node, self.topic, self.registry.url)
+        self.assertEqual(serializers.read(self.node, self.topic, self.registry.url), serializers.EXPECTED)
+        self.assertEqual(self.decode("--grep", '"name":"Zoë <z>"', "-f", "%o ").stdout, "0 1 3 ")
+        self.assertEqual(self.decode("--key", "order-1", "-f", "%o").stdout, "0")
+        self.assertEqual(self.decode("--key", '{"id":2}', "-f", "%K %k").stdout, '8 {"id":2}')
+        line = '{"code":"/wA=","price":0.1}\n'
+        for output, expected in {"table": line, "tsv": "\t" + line, "yaml": "\n  price: 0.1\n"}.items():
+            self.assertIn(expected, self.decode("--offset", "2", "-n", "1", "-o", output).stdout)
+        refused = self.node.millrace("produce", self.topic, "--format", "json", stdin=self.decode("-o", "json").stdout, check=False)
+        self.assertIn("produce cannot encode it", refused.stderr)
+
+    def test_bad_records_are_printed_raw_with_the_reason(self):
+        link = self.registry.register("link", LINKED_LIST)
+        bad = {
+            "not found": framed(999, b"\xff"),
+            "does not fit": framed(link, b"\xff"),
+            "levels of nesting": framed(link, b"\2" * 500_000 + b"\xff"),
+            "the decoder's limit": framed(link, b"\xff" * 17_000_000),
+            "cannot parse it: line 1": framed(self.registry.register("broken", "message {", "PROTOBUF"), b"\xff"),
+            "references exceed": framed(self.registry.register("large", " " * 3_000_000), b"\xff"),
+            "invalid JSON": framed(self.registry.register("json", "{}", "JSON"), b"\xff"),
+        }
+        self.write([*bad.values(), b"text", framed(link, b"\0")])
+        done = self.decode("-o", "json")
+        records = harness.json_lines(done.stdout)
+        for record, (reason, raw) in zip(records, bad.items()):
+            self.assertIn(reason, record["value_error"])
+            self.assertIn(reason, done.stderr)
+            self.assertTrue(base64.b64decode(record["value"]) == raw, reason)
+        self.assertEqual([record["value"] for record in records[len(bad):]], ["text", {"next": None}])
+
+    def test_a_schema_is_fetched_once(self):
+        self.write_numbers(*[1, 2, 3] * 1000)
+        self.assertEqual(self.decode("-f", "%s").stdout, "123" * 1000)
+        self.assertEqual(self.registry.requests, ["/schemas/ids/1"])
+
+    def test_an_unreachable_registry_gives_a_limited_number_of_warnings(self):
+        self.write_numbers(*range(30))
+        self.registry.respond = lambda request: None
+        warnings = self.decode().stderr.splitlines()
+        self.assertEqual(len(warnings), 11)
+        self.assertIn("cannot reach the schema registry", warnings[0])
+        self.assertIn("30 keys and values", warnings[-1])
+
+    def test_a_share_group_accepts_only_what_was_printed(self):
+        self.write_numbers(1, 2, 3)
+        self.node.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", "workers")
+        self.assertEqual(self.decode("--share-group", "workers", "-n", "2").stdout, "1\n2\n")
+        self.assertEqual(self.decode("--share-group", "workers").stdout, "3\n")
+
+    def test_tls_and_credentials(self):
+        authority = tls_files.Authority(pathlib.Path(self.directory, "ca"))
+        self.registry = self.enterContext(MockRegistry("me:hunter2", authority.issue("registry")))
+        self.write_numbers(7)
+        trust = ("--schema-registry-ca", str(authority.certificate))
+        with mock.patch.dict(os.environ, MILLRACE_SCHEMA_REGISTRY_USER_INFO="me:hunter2"):
+            self.assertIn("certificate", self.decode().stderr)
+            self.assertEqual(self.decode(*trust).stdout, "7\n")
+        refused = self.consume("-e", "-o", "json", "--schema-registry", self.registry.url.replace("//", "//me:hunter3@"), *trust)
+        self.assertIn("HTTP 401", refused.stderr)
+        self.assertNotIn("hunter", refused.stdout + refused.stderr)
+        process = self.follow("--schema-registry", self.registry.url.replace("//", "//me:hunter2@"), *trust)
+        self.assertEqual(process.stdout.readline(), "7\n")
+        self.assertNotIn("hunter", pathlib.Path(f"/proc/{process.pid}/cmdline").read_text())
+
+    def test_the_decoder_starts_from_the_portable_launcher(self):
+        self.write_numbers(7)
+        top = pathlib.Path(self.directory, "portable folder")
+        for folder in ("bin", "libexec", "lib/loader"):
+            (top / folder).mkdir(parents=True)
+        [loader] = set(re.findall(r"/\S*/ld-linux\S*", pathlib.Path("/proc/self/maps").read_text()))
+        (top / "lib/loader/millrace").symlink_to(loader)
+        (top / "libexec/millrace").symlink_to((harness.BIN / "millrace").resolve())
+        shutil.copy(harness.ROOT / "deploy/portable/launcher", top / "bin/millrace")
+        with mock.patch.object(harness, "BIN", top / "bin"):
+            self.assertEqual(self.decode().stdout, "7\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
