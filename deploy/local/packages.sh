@@ -7,7 +7,7 @@ build_packages=(
   g++ cmake ninja-build ccache mold python3 git curl ca-certificates
   libabsl-dev libexpected-dev libfmt-dev libisal-dev
   libzstd-dev liblz4-dev libsnappy-dev zlib1g-dev libxxhash-dev
-  libprotobuf-dev protobuf-compiler libgrpc++-dev
+  libprotobuf-dev libprotoc-dev protobuf-compiler libgrpc++-dev libavro-dev libyaml-cpp-dev
   prometheus-cpp-dev libssl-dev librdkafka-dev librocksdb-dev libcjose-dev libcurl4-openssl-dev libpugixml-dev
   libcli11-dev libspdlog-dev nlohmann-json3-dev libjs-chart.js
   catch2 libbenchmark-dev libfuse3-dev
