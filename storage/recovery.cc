@@ -328,8 +328,29 @@ class Recovery {
                           input_.id};
     for (const LogSegment& segment : state_.segments)
       replay.segments.push_back({segment.files, segment.bytes, segment.index});
+    if (input_.config.tier.is_enabled && !input_.config.compacts && !state_.corruption)
+      RETURN_IF_ERROR(rewrite_lost_snapshots(replay));
     ASSIGN_OR_RETURN(state_.producers, replay_producers(files_, replay));
     return remove_unused_aborted_files();
+  }
+
+  /// A crash loses the snapshots that no checkpoint has written. Local retention can make any
+  /// segment the first one, and its snapshot then has the only trace of the earlier producers.
+  Status rewrite_lost_snapshots(ProducerReplay replay) {
+    for (const LogSegment& segment : state_.segments) {
+      replay.end = segment.files->base_offset;
+      if (replay.end <= state_.log_start ||
+          std::ranges::binary_search(state_.snapshots, replay.end))
+        continue;
+      ASSIGN_OR_RETURN(const ProducerState producers, replay_producers(files_, replay));
+      const Status written = replace_whole_file(files_, snapshot_path(input_.directory, replay.end),
+                                                encode_producer_snapshot(producers, true, true));
+      // A node with a full disk has to start, so that retention can free it.
+      if (!written) return written.error().code == ErrorCode::kNoSpace ? Status() : written;
+      state_.snapshots.insert(std::ranges::upper_bound(state_.snapshots, replay.end), replay.end);
+      replay.snapshots = state_.snapshots;
+    }
+    return {};
   }
 
   Status shrink_active_index() {

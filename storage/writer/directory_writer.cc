@@ -255,13 +255,20 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   has_later_operations_ = is_round_running_ || !waiting_.empty();
   has_released_journal_ = checkpoint_awaited_ = false;
   const bool may_borrow = std::exchange(may_borrow_space_, false);
-  return std::make_unique<Checkpoint>(files_, logs_, std::exchange(deferred_, {}),
+  DeferredFiles taken = std::exchange(deferred_, {});
+  // A deletion may need a snapshot on disk before the checkpoint has written it.
+  for (const auto& [path, file] : taken) {
+    if (path.ends_with(".snapshot"))
+      deferred_[path] = {.content = file.content, .is_in_checkpoint = true};
+  }
+  return std::make_unique<Checkpoint>(files_, logs_, std::move(taken),
                                       may_borrow ? directory_ : "");
 }
 
 void DirectoryWriter::finish_checkpoint(std::unique_ptr<Checkpoint> checkpoint) {
   is_checkpoint_running_ = false;
   ++counters_.checkpoints;
+  std::erase_if(deferred_, [](const auto& each) { return each.second.is_in_checkpoint; });
   complete_checkpoint(*checkpoint);
   change_files();
 }

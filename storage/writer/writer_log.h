@@ -66,7 +66,8 @@ struct WriterLog {
 using WriterLogs = std::map<TopicPartitionId, WriterLog>;
 struct DeferredFile {
   std::vector<std::uint8_t> content;
-  bool is_index_tail = false;  // see join_index_file()
+  bool is_index_tail = false;     // see join_index_file()
+  bool is_in_checkpoint = false;  // a copy of a file that the running checkpoint writes
 };
 /// Small files by their paths, which the next checkpoint writes.
 using DeferredFiles = std::map<std::string, DeferredFile>;

@@ -34,6 +34,8 @@ millrace_add_test(sim_all_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_c
 millrace_add_test(sim_compression TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --all --compression --from 1 --seeds 12)
 millrace_add_test(sim_compression_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --all --compression --from 13 --seeds 300)
 millrace_add_test(sim_tier TIMEOUT 1200 SECONDS 20 LABELS sim COMMAND sim_cluster --tier --from 6 --seeds 45)
+# Two crashes around local retention once stored a retried batch twice.
+millrace_add_test(sim_tier_snapshots TIMEOUT 1200 SECONDS 2 LABELS sim COMMAND sim_cluster --tier --from 3234 --seeds 1)
 millrace_add_test(sim_tier_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --tier --all --from 1 --seeds 8)
 millrace_add_test(sim_tier_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --tier --from 51 --seeds 1000)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick

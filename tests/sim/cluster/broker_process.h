@@ -62,6 +62,7 @@ class BrokerProcess final : public ReplicaNetwork::Process {
   /// Begins a controlled shutdown, as SIGTERM does.
   void leave();
   void hang_disk(Duration time) { directory_.hang(time); }
+  void checkpoint_if_idle() { directory_.checkpoint_if_idle(); }
   [[nodiscard]] bool is_leaving() const { return is_leaving_; }
 
   // For clients. They get no response before the process has begun to serve.

@@ -67,6 +67,10 @@ class DirectoryActor {
   void write(storage::WriteOp op);
   /// Blocks the writer in its next write until `time` has passed, before any commit round begins.
   void hang(Duration time);
+  /// Stands for the real writer's timer.
+  void checkpoint_if_idle() {
+    if (!round_out_ && !checkpoint_out_) begin_checkpoint();
+  }
   [[nodiscard]] std::optional<node::PendingDiskOperation> pending_operation() const;
   /// Everything that was written is durable.
   [[nodiscard]] bool is_idle() const {

@@ -59,6 +59,12 @@ void ScrubScenario::wait_for_repair() {
     const auto fault = find_unrepaired();
     if (!fault) return;
     if (cluster_.now() >= end) cluster_.violate("D4: not repaired: " + *fault);
+    // The last checksums of a closed segment wait for a checkpoint, which no commit round of an
+    // idle cluster starts.
+    if (cluster_.now() < end - kRepairTime / 4) continue;
+    for (auto& [node, broker] : cluster_.brokers()) {
+      if (broker.process) broker.process->checkpoint_if_idle();
+    }
   }
 }
 

@@ -49,6 +49,20 @@ TEST_CASE("data object: a batch that shrinks beyond the limits of decompression 
   REQUIRE(decode_object(SharedBytes::own(object.body.flatten()), object.entry));
 }
 
+TEST_CASE("a tiered log recognizes retries after a crash, local retention and another crash") {
+  LogConfig config;
+  config.tier.is_enabled = true;
+  sim::LogDriver driver(config);
+  driver.put({.producer = 7, .sequence = 0});
+  driver.log().roll();
+  driver.put();
+  REQUIRE(driver.reopen());
+  driver.log().delete_records(Offset(1));
+  driver.commit();
+  REQUIRE(driver.reopen());
+  REQUIRE(driver.append({.producer = 7, .sequence = 0}).value().duplicate);
+}
+
 TEST_CASE("data object: a log that restarts at its end recognizes retries, also after a recovery") {
   sim::LogDriver leader;
   for (int i = 0; i < 5; ++i) leader.put({.producer = 7, .sequence = i});

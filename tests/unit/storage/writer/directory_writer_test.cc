@@ -234,6 +234,13 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     f.files.power_cut();
     REQUIRE(f.files.size_of(path) == 3);
   }
+  SECTION("also if a running checkpoint has taken it") {
+    f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1, 2}});
+    const auto checkpoint = f.writer->start_checkpoint();
+    f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {f.segment}, Offset(1), {}, path});
+    f.files.power_cut();
+    REQUIRE(f.files.size_of(path) == 2);
+  }
   SECTION("an older snapshot of that name in a running checkpoint does not last") {
     f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1}});
     auto checkpoint = f.writer->start_checkpoint();
