@@ -50,9 +50,16 @@ root_source() {
 
 # bootstrap_root RELEASE FOLDER
 bootstrap_root() {
+  # Debian's public release key, from its package debian-archive-keyring. That of Ubuntu 22.04 is older than the key.
+  local key=deploy/local/debian-archive-$1-stable.gpg
   # Old versions of debootstrap fail in a path with spaces. The namespace also ends the mounts of an interrupted run.
   # shellcheck disable=SC2016
-  as_root unshare --mount sh -ec 'mount --bind "$2" /mnt; cd /; debootstrap --variant=minbase "$1" /mnt' sh "$1" "$2" || return
+  as_root unshare --mount sh -ec '
+    keyring=
+    if [ -e "$3" ]; then keyring=$(mktemp --suffix .gpg); trap "rm $keyring" EXIT; cat "$3" >"$keyring"; fi
+    mount --bind "$2" /mnt
+    cd /
+    debootstrap ${keyring:+--keyring="$keyring"} --variant=minbase "$1" /mnt' sh "$1" "$2" "$key" || return
   # The portable programs bundle the root's libraries, so these need their security updates.
   case $1 in
     bookworm | trixie)
