@@ -32,6 +32,7 @@ struct JobList {
                                                     bytes->size(), input_bytes_max)));
     }
     const auto schema = registry.find(*id);
+    decoded->is_retriable = !schema && schema.error().code != ErrorCode::kNotFound;
     if (!schema) return set_outcome(*decoded, fail(schema.error()));
     decoded->type = (*schema)->type;
     if (schemas.insert(schema->get()).second) schema_bytes += (*schema)->size_bytes();

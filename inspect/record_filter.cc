@@ -59,14 +59,23 @@ Result<RecordFilter> RecordFilter::create(Options options) {
   return filter;
 }
 
-bool RecordFilter::matches(const Record& record) const {
+std::size_t RecordFilter::bytes_within(std::size_t steps) const {
+  return expression_ ? steps / static_cast<std::size_t>(expression_->ProgramSize()) : SIZE_MAX;
+}
+
+bool RecordFilter::matches(const Record& record, std::size_t bytes_max) const {
   const auto key = shown_key(record);
   const bool is_decoded_key = has_json(record.decoded_key) && (key == key_ || key == key_as_json_);
   if (key_ && record.key != key_ && !is_decoded_key) return false;
-  return !expression_ || is_found_in(key) || is_found_in(shown_value(record)) ||
-         std::ranges::any_of(record.headers, [this](const RecordHeader& header) {
-           return is_found_in(header.first) || is_found_in(header.second);
-         });
+  const auto is_in_start = [&](std::optional<std::string_view> text) {
+    return text && is_found_in(text->substr(0, bytes_max));
+  };
+  if (!expression_ || is_in_start(key) || is_in_start(shown_value(record))) return true;
+  for (const auto& [name, value] : record.headers) {
+    if (is_in_start(name) || is_in_start(value)) return true;
+    bytes_max -= std::min(bytes_max, name.size() + (value ? value->size() : 0));
+  }
+  return false;
 }
 
 bool RecordFilter::matches(const kafka::RecordView& record) const {

@@ -36,8 +36,11 @@ class RecordFilter {
   static Result<RecordFilter> create(Options options);
 
   [[nodiscard]] bool matches_all() const { return !key_ && !expression_; }
-  /// Searches the decoded JSON in place of the raw bytes where there is one.
-  [[nodiscard]] bool matches(const Record& record) const;
+  /// How many bytes the pattern searches in so many steps, in the worst case.
+  [[nodiscard]] std::size_t bytes_within(std::size_t steps) const;
+  /// Searches the decoded JSON in place of the raw bytes where there is one. The pattern sees at
+  /// most `bytes_max` of the key, of the value, and of all headers.
+  [[nodiscard]] bool matches(const Record& record, std::size_t bytes_max = SIZE_MAX) const;
   [[nodiscard]] bool matches(const kafka::RecordView& record) const;
   /// Returns false only if no undecoded record in this decompressed body of a batch can match. It
   /// is much faster than reading the records.

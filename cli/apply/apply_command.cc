@@ -69,7 +69,9 @@ class ApplyRun {
     if (!outcome.errors.empty()) {
       if (!is_trial()) outcome.notes.emplace_back("nothing was changed");
     } else if (rows.empty()) {
-      outcome.notes.emplace_back("no changes: the cluster matches the files");
+      outcome.notes.emplace_back(plan.spares_acls
+                                     ? "no changes, but the kept ACLs are not in the files"
+                                     : "no changes: the cluster matches the files");
     } else if (is_trial()) {
       outcome.notes.push_back("would change " + diff_summary(plan));
     } else if (auto approved = approve(plan, rows); !approved) {

@@ -190,6 +190,7 @@ class ApplyPlanner {
       }
     }
     if (spared == 0) return;
+    plan_.spares_acls = true;
     plan_.warnings.push_back(
         fmt::format("--prune keeps the ACLs of topics, groups and transactional ids ({} not in the "
                     "files), because mirror '{}' may have copied them",

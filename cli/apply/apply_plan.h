@@ -46,6 +46,7 @@ struct ApplyPlan {
   std::vector<AclEntry> removed_acls;  // denials last
 
   std::vector<std::string> warnings;
+  bool spares_acls = false;       // which a mirror may have copied
   std::vector<Problem> refusals;  // a plan that has any must not be executed
 };
 

@@ -18,6 +18,8 @@ std::vector<Problem> export_cluster(Context& context) {
   const auto live = read_cluster_sections(**client, {sections.begin(), sections.end()});
   if (!live) return {live.error()};
   context.io().out << exported_spec(*live);
+  if (invocation.has("--only") && std::ranges::count(sections, "acls") > 0 && !live->acls)
+    context.io().err << "warning: the cluster has no authorizer, so it has no ACLs\n";
   for (const auto& warnings : {live->warnings, inherited_retention_warnings(*live)}) {
     for (const std::string& warning : warnings)
       context.io().err << "warning: " << printable(warning) << "\n";

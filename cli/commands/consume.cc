@@ -157,6 +157,11 @@ Answer<std::unique_ptr<RecordSource>> open_consumer(Context& context, const Read
   const auto& topic = invocation.arguments().front();
   const auto offset = parse_offset_spec(invocation.text_or("--offset", "start"), wall_now());
   if (!offset) return problem(offset.error());
+  if ((offset->kind == OffsetSpec::Kind::kAt && limit.offset &&
+       limit.offset->value() < offset->value) ||
+      (offset->kind == OffsetSpec::Kind::kMoment && limit.time &&
+       limit.time->value() < offset->value))
+    context.io().err << "warning: --until is before --offset, so the range is empty\n";
   if (invocation.has("--group")) return open_member(context, *offset, limit);
   Consumer::Options options{
       .topic = topic, .offset = *offset, .quick_end = waits_for_ends(invocation), .limit = limit};
@@ -200,20 +205,27 @@ Answer<void> copy_records(Context& context, const ReadLimit& limit, RecordSource
   auto left = invocation.integer("--num").value_or(std::numeric_limits<long long>::max());
   std::vector<Record> batch;
   int wait_ms = 0;
+  bool is_due = limit.exits_at_end(wall_now());
   while (!context.interrupted() && !writer.broken()) {
     const auto records_max = reads_ahead ? kBatchRecordsMax : std::min(left, kBatchRecordsMax);
     const auto event = read_batch(consumer, records_max, wait_ms, batch);
-    selector.select(batch, [&](const Record& record) {
+    const auto is_done = selector.select(batch, [&](const Record& record) {
       writer.write(record);
       return --left > 0 && !writer.broken();
     });
     writer.flush();
+    if (!is_done) return problem(is_done.error());
+    if (!*is_done) break;
     if (!writer.broken()) consumer.on_written();
     if (left == 0) break;
     if (!event) return problem(event.error());
     if (*event == RecordSource::Event::kAllAtEnd &&
-        (exit_at_end || consumer.is_at_limit() || limit.exits_at_end(wall_now())))
+        (exit_at_end || consumer.is_at_limit() || is_due))
       break;
+    if (!is_due && limit.exits_at_end(wall_now())) {
+      CLI_TRY(consumer.recheck_ends());
+      is_due = true;
+    }
     wait_ms = *event == RecordSource::Event::kRecord ? 0 : kQuietMs;
   }
   return {};

@@ -144,6 +144,15 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
   }
 }
 
+Answer<void> Consumer::recheck_ends() {
+  for (const auto partition : started_) {
+    if (at_limit_.contains(partition)) continue;
+    CLI_LET(has_more, rd_has_unfetched(handle_.get(), options_.topic, partition, timeout_));
+    if (has_more) at_end_.erase(partition);
+  }
+  return {};
+}
+
 Problem Consumer::read_problem(const rd_kafka_message_t& message) const {
   const auto where = fmt::format("{}/{}", options_.topic, message.partition);
   if (message.err != RD_KAFKA_RESP_ERR_INVALID_MSG)

@@ -31,6 +31,7 @@ class Consumer final : public RecordSource {
   Consumer& operator=(const Consumer&) = delete;
 
   Answer<Event> next(Record& record, int wait_ms) override;
+  Answer<void> recheck_ends() override;
   [[nodiscard]] bool is_at_limit() const override { return at_limit_.size() == started_.size(); }
 
  private:

@@ -75,6 +75,15 @@ class GroupMember final : public RecordSource, public RdTrouble {
            std::ranges::all_of(assigned_, [](const auto& each) { return each.second.is_at_limit; });
   }
 
+  Answer<void> recheck_ends() override {
+    for (auto& [partition, position] : assigned_) {
+      if (position.is_at_limit) continue;
+      CLI_LET(has_more, rd_has_unfetched(handle_.get(), options_.topic, partition, timeout_));
+      if (has_more) position.is_at_end = false;
+    }
+    return {};
+  }
+
   void on_written() override {
     const auto offsets = no_partitions();
     for (const auto& [partition, position] : assigned_) {

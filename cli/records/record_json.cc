@@ -66,6 +66,9 @@ Answer<Record> record_from_json(std::string_view line) {
   // A misspelled name must not delete the key from a compacted topic.
   if (!json.contains("value"))
     return problem(not_a_record("there is no \"value\"; for a tombstone, write null explicitly"));
+  if (json.contains("truncated"))
+    return problem(not_a_record(
+        "the console has truncated this record; read it with millrace consume -o json"));
   Record record;
   auto key = get_bytes(json, "key", "key_encoding");
   if (!key) return problem(std::move(key).error());

@@ -16,6 +16,18 @@ constexpr inspect::DecodeLimits kCommandDecodeLimits{.input_bytes_max = 16 << 20
                                                      .memory_bytes_max = 1 << 30,
                                                      .timeout = std::chrono::seconds(10)};
 
+Answer<void> check_was_searched(const Record& record) {
+  for (const auto* const decoded : {&record.decoded_key, &record.decoded_value}) {
+    if (!*decoded || !(*decoded)->is_retriable) continue;
+    return problem(
+        {ExitCode::kFailed, "NOT_DECODED", record.topic,
+         fmt::format("offset {} of {}/{} cannot be searched: {}", record.offset.value(),
+                     record.topic, record.partition.value(), printable((*decoded)->error)),
+         "the group has not committed it; run the command again when the registry works"});
+  }
+  return {};
+}
+
 Answer<inspect::RecordFilter> record_filter_of(const Invocation& invocation) {
   inspect::RecordFilter::Options options{.pattern = invocation.text("--grep")};
   if (const auto text = invocation.text("--key")) {
@@ -42,7 +54,8 @@ Answer<std::unique_ptr<inspect::RecordDecoder>> record_decoder_of(const Context&
       {.url = *url,
        .user_info = context.environment()("MILLRACE_SCHEMA_REGISTRY_USER_INFO").value_or(""),
        .ca_file = ca_file.value_or(""),
-       .timeout = context.globals().timeout},
+       .timeout = context.globals().timeout,
+       .is_cancelled = [&context] { return context.interrupted(); }},
       kCommandDecodeLimits);
   if (!decoder) return problem(usage_problem("--schema-registry", decoder.error().message));
   return std::move(*decoder);
@@ -53,24 +66,30 @@ Answer<std::unique_ptr<inspect::RecordDecoder>> record_decoder_of(const Context&
 Answer<RecordSelector> RecordSelector::create(Context& context) {
   CLI_LET(filter, record_filter_of(context.invocation()));
   CLI_LET(decoder, record_decoder_of(context));
-  RecordSelector selector(context.io().err);
+  RecordSelector selector(context);
   selector.filter_ = std::move(filter);
   selector.decoder_ = std::move(decoder);
   return selector;
 }
 
-void RecordSelector::select(std::span<Record> records,
-                            const std::function<bool(const Record&)>& on_match) {
+Answer<bool> RecordSelector::select(std::span<Record> records,
+                                    const std::function<bool(const Record&)>& on_match) {
   while (!records.empty()) {
     const std::size_t count = decoder_ ? decoder_->decode(records) : records.size();
+    if (decoder_ && context_.interrupted()) return false;
     for (Record& each : records.first(count)) {
       const Record record = std::move(each);  // frees its JSON before more is decoded
       maybe_warn(record, "key", record.decoded_key);
       maybe_warn(record, "value", record.decoded_value);
-      if (filter_.matches(record) && !on_match(record)) return;
+      if (filter_.matches(record)) {
+        if (!on_match(record)) return true;
+      } else if (decoder_ && context_.invocation().has("--group")) {
+        CLI_TRY(check_was_searched(record));
+      }
     }
     records = records.subspan(count);
   }
+  return true;
 }
 
 void RecordSelector::finish() {

@@ -21,15 +21,19 @@ class RecordSelector {
   static Answer<RecordSelector> create(Context& context);
 
   /// Passes the matching records to `on_match` until it returns false. It moves from `records`.
-  void select(std::span<Record> records, const std::function<bool(const Record&)>& on_match);
+  /// Returns false after an interrupt. A group must not commit the records then, nor after a
+  /// problem.
+  Answer<bool> select(std::span<Record> records,
+                      const std::function<bool(const Record&)>& on_match);
   /// Reports how many warnings were left out.
   void finish();
 
  private:
-  explicit RecordSelector(std::ostream& err) : err_(err) {}
+  explicit RecordSelector(Context& context) : context_(context), err_(context.io().err) {}
   void maybe_warn(const Record& record, std::string_view part,
                   const std::optional<inspect::Decoded>& decoded);
 
+  const Context& context_;
   std::ostream& err_;
   inspect::RecordFilter filter_;
   std::unique_ptr<inspect::RecordDecoder> decoder_;  // null without a registry

@@ -94,4 +94,17 @@ std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& to
   return high;
 }
 
+Answer<bool> rd_has_unfetched(rd_kafka_t* handle, const std::string& topic, std::int32_t partition,
+                              std::chrono::milliseconds timeout) {
+  std::int64_t start = 0;
+  std::int64_t end = 0;
+  const auto error = rd_kafka_query_watermark_offsets(
+      handle, topic.c_str(), partition, &start, &end,
+      static_cast<int>(std::min<std::int64_t>(timeout.count(), INT32_MAX)));
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
+    return problem(
+        rd_problem(error, topic, fmt::format("cannot find the end of {}/{}", topic, partition)));
+  return end > rd_fetched_high_watermark(handle, topic, partition);
+}
+
 }  // namespace millrace::cli

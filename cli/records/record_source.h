@@ -23,6 +23,8 @@ class RecordSource {
   virtual Answer<Event> next(Record& record, int wait_ms) = 0;
   /// Whether every partition has reached its ReadLimit, so that no record can follow.
   [[nodiscard]] virtual bool is_at_limit() const { return false; }
+  /// Makes kAllAtEnd wait for the records that the leaders have now.
+  virtual Answer<void> recheck_ends() { return {}; }
   /// All records so far have been written to the output.
   virtual void on_written() {}
   /// After the last record.
@@ -44,5 +46,9 @@ Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
 /// The high watermark in the partition's last fetch response; negative before the first one.
 std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& topic,
                                        std::int32_t partition);
+
+/// Whether the leader has records that no fetch response has shown.
+Answer<bool> rd_has_unfetched(rd_kafka_t* handle, const std::string& topic, std::int32_t partition,
+                              std::chrono::milliseconds timeout);
 
 }  // namespace millrace::cli

@@ -165,6 +165,18 @@ class DecodingTest(ConsumeTest):
         self.assertIn("cannot reach the schema registry", warnings[0])
         self.assertIn("30 keys and values", warnings[-1])
 
+    def test_a_group_commits_nothing_that_it_could_not_search(self):
+        self.write_numbers(1, 2, 3)
+        options = ("-e", "--schema-registry", self.registry.url, "--group", "searching", "--grep", "2")
+        with mock.patch.object(self.registry, "respond", return_value=None):
+            self.assertIn("the group has not committed it", self.consume(*options, check=False).stderr)
+        self.assertEqual(self.consume(*options).stdout, "2\n")
+
+    def test_a_truncated_download_is_not_produced(self):
+        self.write_numbers(1)
+        line = '{"value": "a", "truncated": ["value"]}\n'
+        self.assertIn("has truncated", self.node.millrace("produce", self.topic, "--format", "json", stdin=line, check=False).stderr)
+
     def test_a_share_group_accepts_only_what_was_printed(self):
         self.write_numbers(1, 2, 3)
         self.node.millrace("config", "set", "share.auto.offset.reset=earliest", "--group", "workers")
