@@ -15,6 +15,8 @@ namespace {
 constexpr std::int64_t kSliceOffsetsMax = 16'384;
 constexpr std::size_t kDecodedAheadRecordsMax = 256;
 constexpr std::size_t kBytesBetweenTimeChecks = 64 << 10;
+/// A pattern cannot be interrupted within one text, so a complex one gets less of a large record.
+constexpr std::size_t kPatternStepsMax = 64 << 20;
 /// A window that was slow to read is still searched for this long.
 constexpr std::chrono::milliseconds kWindowTimeMin{200};
 /// Of one partition in one response, not counting the failure that ends its scan.
@@ -25,6 +27,7 @@ struct ScannedPartition {
   WindowReader reader;
   std::int64_t rank = INT64_MIN;  // of the last record
   int notes = 0;
+  bool has_undecoded = false;
 };
 
 struct ListedRecord {
@@ -77,6 +80,8 @@ class LeaderScan {
   bool scan_listed(ScannedPartition& partition);
   std::optional<RecordCopy> match_first(ScannedPartition& partition,
                                         std::span<const ListedRecord> records);
+  void note_unsearched(ScannedPartition& partition, const inspect::Record& record,
+                       const ListedRecord& listed);
   RecordCopy decode_first(std::span<const ListedRecord> records);
   void render();
 
@@ -110,7 +115,7 @@ class LeaderScan {
   }
   bool has_time_after(std::size_t bytes) {
     unchecked_bytes_ += bytes;
-    if (unchecked_bytes_ < kBytesBetweenTimeChecks) return true;
+    if (unchecked_bytes_ < std::min(kBytesBetweenTimeChecks, searched_bytes_max_)) return true;
     unchecked_bytes_ = 0;
     if (context_.clock.now() < window_deadline_) return true;
     stop(ScanStop::kTime);
@@ -122,6 +127,8 @@ class LeaderScan {
   const inspect::RecordFilter filter_;
   const bool is_backward_;
   const bool searches_decoded_;
+  const std::size_t searched_bytes_max_ =
+      std::min(kShownFieldBytesMax, filter_.bytes_within(kPatternStepsMax));
   RecordPage<RecordCopy> page_;
   ScanResponse response_;
   std::vector<ScanPosition> finished_;
@@ -283,21 +290,37 @@ std::optional<RecordCopy> LeaderScan::match_first(ScannedPartition& partition,
   if (searches_decoded_ && names_schema(record)) {
     RecordCopy copy = decode_first(records);
     unchecked_bytes_ += kBytesBetweenTimeChecks;
-    if (filter_.matches(copy.record)) return copy;
-    const auto& value = copy.record.decoded_value;
-    if (value && !value->error.empty() && partition.notes == 0)
-      note(partition, "some values were searched without decoding: " + value->error);
+    if (filter_.matches(copy.record, searched_bytes_max_)) return copy;
+    note_unsearched(partition, copy.record, records[0]);
     return std::nullopt;
   }
-  if (records[0].bytes <= kShownFieldBytesMax || !request_.filter.pattern) {
+  if (records[0].bytes <= searched_bytes_max_ || !request_.filter.pattern) {
     if (!filter_.matches(record)) return std::nullopt;
-  } else if (!filter_.matches(copy_record(record, kShownFieldBytesMax, false).record)) {
-    // A pattern cannot be interrupted within one text.
-    note(partition, fmt::format("only the first MiB of the record at offset {} was searched",
-                                record.offset.value()));
+  } else if (const RecordCopy copy = copy_record(record, kShownFieldBytesMax, false);
+             !filter_.matches(copy.record, searched_bytes_max_)) {
+    note_unsearched(partition, copy.record, records[0]);
     return std::nullopt;
   }
   return copy_record(record, request_.field_bytes_max, context_.decode != nullptr);
+}
+
+/// Reports why a record without a match may still have one.
+void LeaderScan::note_unsearched(ScannedPartition& partition, const inspect::Record& record,
+                                 const ListedRecord& listed) {
+  std::size_t bytes = listed.bytes;
+  for (const auto* const decoded : {&record.decoded_key, &record.decoded_value}) {
+    if (!*decoded) continue;
+    bytes = std::max(bytes, (*decoded)->json.size());
+    if (!(*decoded)->error.empty() && !std::exchange(partition.has_undecoded, true))
+      note(partition, "some keys or values were searched without decoding: " + (*decoded)->error);
+  }
+  if (bytes <= searched_bytes_max_ || !request_.filter.pattern) return;
+  const std::string part =
+      searched_bytes_max_ == kShownFieldBytesMax
+          ? "MiB"
+          : fmt::format("{} KiB (the pattern is complex)", searched_bytes_max_ >> 10);
+  note(partition, fmt::format("only the first {} of the record at offset {} was searched", part,
+                              listed.view.offset.value()));
 }
 
 /// Decodes the following records too, because each call to the child process has a cost.

@@ -32,6 +32,11 @@ class ScanQuota {
     return std::max(earlier_debt, spend(QuotaKey::kConsumerByteRate, static_cast<double>(bytes)));
   }
 
+  /// The child process does the work, so the time of the call counts.
+  void charge_decoding(Duration time) {
+    spend(QuotaKey::kRequestPercentage, 100 * std::chrono::duration<double>(time).count());
+  }
+
  private:
   Duration spend(QuotaKey key, double amount) {
     account_.counters->used[key].fetch_add(amount, std::memory_order_relaxed);
@@ -78,8 +83,14 @@ Result<ScanResponse> ScanWorkers::run(const ScanRequest& request, MonotonicTime 
   ScanQuota quota(context_.quotas, request.principal, context_.clock);
   ScanContext scan{source, context_.clock, std::bind_front(&ScanQuota::charge, &quota)};
   // The records of internal topics begin with a zero byte, but name no schema.
-  if (decoder_ && !broker::is_internal_topic(request.topic))
-    scan.decode = std::bind_front(&ScanWorkers::decode, this);
+  if (decoder_ && !broker::is_internal_topic(request.topic)) {
+    scan.decode = [&](std::span<inspect::Record> records) {
+      const MonotonicTime began = context_.clock.now();
+      const std::size_t count = decode(records);
+      quota.charge_decoding(context_.clock.now() - began);
+      return count;
+    };
+  }
   scan.memory = context_.node.record_memory;
   scan.limits.decompressed_batch_bytes =
       std::min(scan.limits.decompressed_batch_bytes, context_.memory_bytes / kMemoryPartsForBatch);

@@ -77,9 +77,11 @@ Result<BatchWindow> WindowReader::read_first(ScanSource& source, Offset start, O
 Result<BatchWindow> WindowReader::read_last(ScanSource& source, Offset start, Offset end) {
   BatchWindow window{end - std::min(next_offsets_, end - start), end};
   std::size_t fetched_bytes = 0;
+  std::size_t discarded_bytes = 0;
   for (Offset from = window.start; from < end;) {
     if (fetched_bytes >= kWindowBytesMax) {
       from = from + (end - from) / 2;
+      discarded_bytes += window.stored_bytes;
       window = {from, end};
       fetched_bytes = 0;
     }
@@ -97,6 +99,7 @@ Result<BatchWindow> WindowReader::read_last(ScanSource& source, Offset start, Of
       kWindowGrowth, 0.9 * kWindowBytes / static_cast<double>(window.stored_bytes + 1));
   next_offsets_ = static_cast<std::int64_t>(
       std::clamp(growth * static_cast<double>(end - window.start), 1.0, 0x1p62));
+  window.stored_bytes += discarded_bytes;
   return window;
 }
 

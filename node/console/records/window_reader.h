@@ -17,7 +17,7 @@ struct BatchWindow {
   Offset end;
   std::vector<kafka::BatchView> batches{};  // in the order of the scan
   std::vector<SharedBytes> memory{};
-  std::size_t stored_bytes = 0;  // including markers and aborted batches
+  std::size_t stored_bytes = 0;  // including markers, aborted batches and discarded windows
 };
 
 /// Reads a partition in windows that grow from one batch to about kWindowBytes. A log can be read

@@ -183,6 +183,14 @@ TEST_CASE("scan: what cannot be shown or searched is reported") {
   REQUIRE(f.body["items"][0]["offset"] == "9007199254740996");
 }
 
+TEST_CASE("scan: a complex pattern searches less of a large record") {
+  ScanFixture f;
+  f.logs[0].append(std::string(200'000, 'x') + "needle");
+  f.request.filter.pattern = "[0-9]{1000}|needle";
+  REQUIRE(f.next_page().problems.at(0).reason.find("the pattern is complex") != std::string::npos);
+  REQUIRE(f.body["items"].empty());
+}
+
 TEST_CASE("scan: a page and its records have limited sizes") {
   ScanFixture f;
   kafka::BatchBuilder builder;
