@@ -393,6 +393,8 @@ ControllerSample ClusterMember::sample() const {
 ClusterView ClusterMember::view() const {
   const auto leader = quorum_.core().leader();
   ClusterView view{metadata_.image(), leader ? leader->id : kNoNode, sample().voters};
+  view.node_id = options_.node_id;
+  view.file_settings = options_.settings;
   if (!std::holds_alternative<raft::Leader>(quorum_.core().state().role)) return view;
   for (const controller::QuorumReplica& voter : quorum_.describe_quorum().voters) {
     VoterContact& contact = view.voter_contacts.emplace_back(VoterContact{voter.id});

@@ -23,7 +23,7 @@ std::string describe_lagging_replicas(NodeId node, const controller::MetadataIma
     for (std::size_t i = 0; i < topic->partitions.size(); ++i)
       count += is_catching_up(node, topic->partitions[i]) ? 1 : 0;
   }
-  // No names: this path needs no login.
+  // No names: this path needs no authentication.
   return count == 0 ? ""
                     : fmt::format(
                           "this node's replicas are not all in sync ({} left); millrace cluster "

@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/result.h"
+#include "base/settings/settings.h"
 #include "controller/metadata/image.h"
 #include "node/console/node_report.h"
 
@@ -18,6 +19,8 @@ struct ClusterView {
   NodeId quorum_leader = kNoNode;
   std::vector<NodeId> voters{};
   std::vector<VoterContact> voter_contacts{};  // empty unless this node leads the quorum
+  NodeId node_id = kNoNode;
+  const Settings* file_settings = nullptr;  // of this node; immutable
 };
 
 /// The console's port to the metadata loop. It is called on the HTTP loop, and its callbacks run

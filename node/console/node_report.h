@@ -151,6 +151,15 @@ struct LagReport {
   friend bool operator==(const LagReport&, const LagReport&) = default;
 };
 
+/// A group's lag in all its partitions.
+struct LagPoint {
+  TimestampMs time{0};
+  std::int64_t records = 0;
+  std::int64_t age_ms = 0;
+
+  friend bool operator==(const LagPoint&, const LagPoint&) = default;
+};
+
 struct GroupReport {
   std::string id;
   std::string state;
@@ -160,6 +169,7 @@ struct GroupReport {
   std::string assignor{};
   std::vector<broker::MemberDetails> members{};
   std::string protocol_type{};
+  std::vector<LagPoint> history{};
 
   friend bool operator==(const GroupReport&, const GroupReport&) = default;
 };

@@ -59,6 +59,7 @@ void NodeReporter::on_all_shards(
 
 void NodeReporter::measure() {
   measure_traffic();
+  maybe_measure_lags();
   if (std::exchange(is_surveying_, true)) return;
   continue_survey({}, std::vector(context_.shards.size(), std::optional(TopicPartitionId())));
 }
@@ -107,6 +108,16 @@ void NodeReporter::measure_traffic() {
           1 - static_cast<double>(disk.free_bytes) / static_cast<double>(disk.total_bytes);
     }
     history_[context_.node_id].add(point);
+  });
+}
+
+void NodeReporter::maybe_measure_lags() {
+  const MonotonicTime now = context_.clock.now();
+  if (now < next_lag_point_) return;
+  next_lag_point_ = MonotonicTime::max();
+  report_from_shards(report_groups, [this, now](const ReportPtr& report) {
+    next_lag_point_ = now + kLagPointInterval - kMeasuringInterval / 2;
+    lags_.add(report->groups, context_.clock.wall_now());
   });
 }
 
@@ -164,7 +175,7 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
                                       Done done) {
   on_all_shards<NodeReport>(
       [read = std::move(read)](const broker::Shard& shard, std::size_t) { return read(shard); },
-      [done = std::move(done)](std::vector<NodeReport> parts) mutable {
+      [this, done = std::move(done)](std::vector<NodeReport> parts) mutable {
         NodeReport all;
         for (NodeReport& part : parts) {
           std::ranges::move(part.replicas, std::back_inserter(all.replicas));
@@ -173,6 +184,7 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
           std::ranges::move(part.share_partitions, std::back_inserter(all.share_partitions));
           if (part.group) all.group = std::move(part.group);
         }
+        if (all.group) all.group->history = lags_.points_of(all.group->id);
         std::move(done)(shared_report(std::move(all)));
       });
 }

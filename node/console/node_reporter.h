@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/console/cluster_link.h"
+#include "node/console/lag_history.h"
 #include "node/console/replica_survey.h"
 #include "node/console/traffic_meter.h"
 #include "node/kafka_listener/kafka_listener.h"
@@ -59,6 +60,7 @@ class NodeReporter {
                      absl::AnyInvocable<void(std::vector<Value>) &&> done);
   void report_from_shards(std::function<NodeReport(const broker::Shard&)> read, Done done);
   void measure_traffic();
+  void maybe_measure_lags();
   /// Both arguments have an element for each shard.
   void continue_survey(std::vector<ReplicaSurvey> parts,
                        std::vector<std::optional<TopicPartitionId>> positions);
@@ -72,6 +74,8 @@ class NodeReporter {
   const Context context_;
   ClusterHistory& history_;
   TrafficMeter meter_;
+  LagHistory lags_{context_.memory_limit_bytes};
+  MonotonicTime next_lag_point_{};
   bool is_measuring_ = false;
   bool is_surveying_ = false;
   std::optional<ReplicaSurvey> survey_;  // the last complete one

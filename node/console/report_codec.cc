@@ -258,6 +258,12 @@ void write_group(const GroupReport& from, wire::Group& to) {
   to.set_type(from.type);
   to.set_protocol_type(from.protocol_type);
   to.set_assignor(from.assignor);
+  for (const LagPoint& each : from.history) {
+    wire::LagPoint& point = *to.add_history();
+    point.set_time(each.time.value());
+    point.set_records(each.records);
+    point.set_age_ms(each.age_ms);
+  }
   for (const LagReport& each : from.lags) {
     wire::Lag& lag = *to.add_lags();
     lag.set_topic(each.topic);
@@ -285,6 +291,8 @@ void write_group(const GroupReport& from, wire::Group& to) {
 GroupReport read_group(const wire::Group& from) {
   GroupReport to{from.id(), from.state(), from.member_count(), {}, from.type(), from.assignor()};
   to.protocol_type = from.protocol_type();
+  for (const wire::LagPoint& point : from.history())
+    to.history.push_back({TimestampMs(point.time()), point.records(), point.age_ms()});
   for (const wire::Lag& lag : from.lags()) {
     to.lags.push_back({lag.topic(), PartitionIndex(lag.partition()), Offset(lag.committed()),
                        lag.is_known(), lag.records(), lag.age_ms(), lag.deleted_records()});

@@ -64,6 +64,7 @@ class ConsoleTest(unittest.TestCase):
         self.start_mirror_with_open_transaction()
         self.check_overview()
         self.check_group_that_falls_behind()
+        self.check_effective_settings()
         self.check_lists()
         self.check_throttled_client()
         self.check_mirror_and_late_transaction()
@@ -110,9 +111,18 @@ class ConsoleTest(unittest.TestCase):
         self.browser.find("tbody a").send_keys(Keys.ENTER)
         self.browser.wait_for_text(MARKUP, "h1")
         self.browser.wait_for(lambda: self.browser.text("tbody").count(MARKUP) >= 4, "the client in the members and in three partitions")
+        self.browser.wait_for(lambda: self.browser.driver.execute_script("return window.Chart?.getChart('lag-records')?.data.datasets[0].data.at(-1)?.y"),
+                              "a point in the chart of the lag")
         self.assertEqual(self.browser.texts("main img"), [])
         self.assertIn(MARKUP, self.browser.driver.title)
         member.close()
+
+    def check_effective_settings(self):
+        self.node.millrace("config", "set", "log.retention.ms=172800000")
+        self.node.millrace("topic", "alter", "orders", "-c", "segment.ms=7200000")
+        self.browser.open(self.base, "topic", name="orders")
+        for row in (r"retention.ms\s+172800000 \(2 d.*\s+the cluster", r"segment.ms\s+7200000 \(2 h.*\s+this topic", r"cleanup.policy\s+delete\s+default"):
+            self.browser.wait_for(lambda row=row: re.search(row, self.browser.text("tbody")), row)
 
     def check_lists(self):
         self.node.millrace("topic", "create", *(f"many-{number:02}" for number in range(55)), "-p", "1", "-r", "3")

@@ -1,8 +1,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 
 #include "node/console/api/resources.h"
+#include "node/console/lag_history.h"
 
 namespace millrace::node {
 namespace {
@@ -128,6 +130,24 @@ Result<Json> page_with_group(const List& list, const GroupReport& group, const A
   return page;
 }
 
+/// The history has only sums, so it needs the right for all of the group's topics.
+Json trend_json(const GroupReport& group, const Viewer& viewer) {
+  if (!std::ranges::all_of(
+          group.lags, [&](const LagReport& lag) { return viewer.may_describe_topic(lag.topic); }))
+    return nullptr;
+  Json trend{{"points", Json::array()}, {"growth_per_second", nullptr}, {"catch_up_ms", nullptr}};
+  for (const LagPoint& point : group.history)
+    trend["points"].push_back(
+        {{"time", point.time.value()}, {"lag", point.records}, {"lag_ms", point.age_ms}});
+  const broker::GroupSummary::TopicLag now = group_row(group, viewer).sum;
+  const std::optional<double> growth = lag_growth(group.history);
+  if (!growth || !now.is_known) return trend;
+  trend["growth_per_second"] = *growth;
+  if (*growth < 0)
+    trend["catch_up_ms"] = std::round(1000 * static_cast<double>(now.records) / -*growth);
+  return trend;
+}
+
 /// A partition for which the group has a committed offset or a member.
 struct OffsetRow {
   const LagReport* lag = nullptr;
@@ -191,9 +211,12 @@ Result<Json> render_group_offsets(const ApiCall& call) {
        {"lag", lag(&LagReport::records)},
        {"deleted_unread", lag(&LagReport::deleted_records)},
        {"member_id", member(&broker::MemberDetails::id)},
+       {"host", member(&broker::MemberDetails::host), true},
        {"client_id", member(&broker::MemberDetails::client_id), true}},
       [&](std::size_t row) { return call.viewer.may_describe_topic(rows[row].first.first); }};
-  return page_with_group(list, *group, call);
+  ASSIGN_OR_RETURN(Json page, page_with_group(list, *group, call));
+  page["trend"] = trend_json(*group, call.viewer);
+  return page;
 }
 
 Result<Json> render_group_members(const ApiCall& call) {

@@ -1,6 +1,8 @@
 #include <algorithm>
 
+#include "broker/handler_support/config_rows.h"
 #include "broker/topic_traits.h"
+#include "controller/metadata/effective_settings.h"
 #include "node/console/api/replica_table.h"
 #include "node/console/api/resources.h"
 
@@ -31,14 +33,49 @@ Json replicas_json(const controller::Partition& partition, const TopicPartitionI
   return replicas;
 }
 
-Json topic_json(const controller::Topic& topic, const Viewer& viewer) {
+const char* name_of_source(SettingSource source) {
+  switch (source) {
+    case SettingSource::kTopic:
+      return "topic";
+    case SettingSource::kDynamicBroker:
+      return "node";
+    case SettingSource::kDynamicCluster:
+      return "cluster";
+    case SettingSource::kFile:
+      return "file";
+    default:
+      return "default";
+  }
+}
+
+/// The values that DescribeConfigs returns on this node.
+Json effective_settings_json(const controller::Topic& topic, const ClusterView& view) {
+  const Settings settings = controller::effective_settings(
+      view.file_settings != nullptr ? *view.file_settings : Settings(), *view.image, view.node_id);
+  Json rows = Json::array();
+  for (const broker::ConfigRow& row :
+       broker::topic_config_rows(settings, topic.configs, topic.partitions.front().min_isr)) {
+    rows.push_back({{"name", row.name},
+                    {"value", row.value.value_or("")},
+                    {"source", name_of_source(row.source)},
+                    {"description", row.doc},
+                    {"has_effect", find_setting(row.name, SettingScope::kTopic)->effect ==
+                                       SettingEffect::kWorks}});
+  }
+  return rows;
+}
+
+Json topic_json(const controller::Topic& topic, const Viewer& viewer, const ClusterView& view) {
   const bool may_see_configs = viewer.may(controller::Operation::kDescribeConfigs,
                                           controller::ResourceType::kTopic, topic.name);
   Json configs = may_see_configs ? Json::object() : Json();
   if (may_see_configs) {
     for (const auto& [name, value] : topic.configs) configs[name] = value;
   }
-  return {{"name", topic.name}, {"id", topic.id.to_string()}, {"configs", std::move(configs)}};
+  return {{"name", topic.name},
+          {"id", topic.id.to_string()},
+          {"configs", std::move(configs)},
+          {"settings", may_see_configs ? effective_settings_json(topic, view) : Json()}};
 }
 
 }  // namespace
@@ -117,7 +154,7 @@ Result<Json> render_partitions(const ApiCall& call) {
         item["replicas"] = replicas_json(topic.partitions[row], id(row), reported);
       }};
   ASSIGN_OR_RETURN(Json page, page_of(list, call.query));
-  page["topic"] = topic_json(topic, call.viewer);
+  page["topic"] = topic_json(topic, call.viewer, call.view);
   const controller::BackupStatus& backups = call.view.image->backups().status();
   page["topic"]["backed_up"] = topic.is_backed_up();
   page["topic"]["backup_age_ms"] =

@@ -1,7 +1,7 @@
-// The charts of the overview, drawn by Chart.js.
+// The charts of the overview and of a group, drawn by Chart.js.
 import { addressWith } from './address.js';
 import { card, h } from './dom.js';
-import { byteRate, clock, counted, latency, percent } from './format.js';
+import { byteRate, clock, count, counted, duration, latency, percent } from './format.js';
 import { usedShare } from './zones.js';
 
 const MINUTE_MS = 60_000;
@@ -10,14 +10,17 @@ const PERIODS_MIN = 12;
 /** The forecast adds this share to the time axis. */
 const FORECAST_SHARE = 0.25;
 const SERIES_COLORS = 6;
+const LAG_STEP_MS = 15_000;
 
 const charts = new Map();
 let library = null;
 
 /** The library is by far the largest file, so the page does not wait for it. */
-function loadLibrary() {
+async function loadLibrary() {
   library ??= import('./chart.min.js').catch(() => { library = null; });
-  return library;
+  await library;
+  if (window.Chart) window.Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
+  return Boolean(window.Chart);
 }
 
 const color = (name) => getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
@@ -123,9 +126,7 @@ function forecastLine(node, start, ahead, index) {
  * @param {object} history
  */
 export async function drawCharts(cluster, history) {
-  await loadLibrary();
-  if (!window.Chart) return;
-  window.Chart.defaults.font.family = getComputedStyle(document.body).fontFamily;
+  if (!await loadLibrary()) return;
   const { start, step_ms: step } = history;
   const to = start + Math.max(history.nodes.length - 1, 0) * step;
   const from = Math.min(start, to - PERIODS_MIN * step);
@@ -141,4 +142,26 @@ export async function drawCharts(cluster, history) {
     return [line(`Node ${disk.node_id}`, points(disk.used_ratio, 100), index), ...(node ? [forecastLine(node, to, ahead, index)] : [])];
   });
   draw('disks', disks, { from, to: to + ahead, format: percent, yMax: 100 });
+}
+
+/**
+ * @param {object} group
+ * @param {object[]} points
+ */
+export const lagChartCards = (group, points) => h('div.charts', {},
+  chartCard('lag-records', 'Unread records', count(group.lag), points.length === 0 && group.complete),
+  chartCard('lag-time', 'Behind by', duration(group.lag_ms), points.length === 0 && group.complete));
+
+/**
+ * Draws into the cards of lagChartCards().
+ * @param {object[]} points
+ */
+export async function drawLagCharts(points) {
+  if (!await loadLibrary()) return;
+  const to = points.at(-1)?.time ?? Date.now();
+  const from = Math.min(points[0]?.time ?? to, to - PERIODS_MIN * LAG_STEP_MS);
+  const followsGap = (index) => index > 0 && points[index].time - points[index - 1].time > 1.75 * LAG_STEP_MS;
+  const series = (field) => points.flatMap((point, index) => [...(followsGap(index) ? [{ x: point.time - 1, y: null }] : []), { x: point.time, y: point[field] }]);
+  draw('lag-records', [line('Sum of all partitions', series('lag'), 0, true)], { from, to, format: count });
+  draw('lag-time', [line('Oldest unread record', series('lag_ms'), 2, true)], { from, to, format: duration });
 }

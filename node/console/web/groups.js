@@ -1,7 +1,9 @@
 // The list of consumer groups, and the page of one group with its members and offsets.
 import { addressOf } from './address.js';
+import { drawLagCharts, lagChartCards } from './charts.js';
 import { badge, facts, h, userText } from './dom.js';
 import { atLeastUnless, count, duration, sentence, UNKNOWN } from './format.js';
+import { recordAddress, showsRecords } from './record_links.js';
 import { listCard, listQuery } from './table.js';
 
 /** Clients commit every 5 s by default, so a shorter lag is normal. */
@@ -63,11 +65,27 @@ const offsetList = {
     { title: 'Topic', sort: 'topic', cell: (row) => [topicLink(row.topic), deletedBadge(row)] },
     { title: 'Partition', sort: 'partition', isNumber: true, cell: (row) => row.partition },
     { title: 'Client', sort: 'client_id', isMinor: true, cell: (row) => h('span', { title: row.member_id }, optionalText(row.client_id)) },
+    { title: 'Host', sort: 'host', isMinor: true, cell: (row) => optionalText(row.host) },
     { title: 'Committed offset', sort: 'committed', isNumber: true, isMinor: true, cell: (row) => count(row.committed) },
     groupColumns.lagTime,
     groupColumns.lag,
   ],
 };
+
+/** @type {import('./table.js').List} */
+const linkedOffsetList = {
+  ...offsetList,
+  columns: [...offsetList.columns, {
+    title: 'Record', cell: (row) => row.committed !== null && h('a', { href: recordAddress(row.topic, row.partition, row.committed) }, 'Next record'),
+  }],
+};
+
+function catchUpTime(group, trend) {
+  if (!group.complete) return UNKNOWN;
+  if (group.lag === 0 || (group.members > 0 && group.lag_ms < NOTABLE_LAG_MS)) return 'is up to date';
+  if ((trend?.growth_per_second ?? null) === null) return UNKNOWN;
+  return trend.catch_up_ms === null ? h('span.behind', {}, 'not at this rate') : `in about ${duration(trend.catch_up_ms)}`;
+}
 
 /** @type {import('./table.js').List} */
 const queueList = {
@@ -91,8 +109,9 @@ export const groupPage = {
     members: ['members', { group: params.id ?? '', ...listQuery(memberList, params) }],
     queues: ['share-partitions', { group: params.id ?? '', ...listQuery(queueList, params) }],
   }),
-  render: ({ offsets, members, queues }, params) => {
-    const group = offsets.data?.group;
+  render: (replies, params) => {
+    const { offsets, members, queues } = replies;
+    const { group, trend } = offsets.data ?? {};
     const heading = h('div.title', {}, h('a', { href: addressOf('groups') }, 'Groups'), h('h1', {}, userText(params.id ?? UNKNOWN), group && stateBadge(group)));
     if (!group) return [heading, h('p.empty', {}, sentence(offsets.error))];
     const { lagTime: time, lag, members: memberCount, topics } = groupColumns;
@@ -100,11 +119,13 @@ export const groupPage = {
       heading,
       h('section.card.figures', {}, facts([
         ...[time, lag, memberCount, topics].map((column) => [column.title, column.cell(group)]),
-        ['Type', group.type], ['Protocol type', optionalText(group.protocol_type)], ['Assignor', optionalText(group.assignor)],
+        ['Catches up', catchUpTime(group, trend)], ['Type', group.type], ['Protocol type', optionalText(group.protocol_type)], ['Assignor', optionalText(group.assignor)],
       ])),
+      trend && lagChartCards(group, trend.points),
       group.type === 'share' && listCard('Queues', queueList, queues, params),
       listCard('Members', memberList, members, params),
-      listCard('Partitions', offsetList, offsets, params),
+      listCard('Partitions', showsRecords(replies) ? linkedOffsetList : offsetList, offsets, params),
     ];
   },
+  afterRender: ({ offsets }) => offsets.data?.trend && drawLagCharts(offsets.data.trend.points),
 };

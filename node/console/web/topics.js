@@ -1,9 +1,10 @@
 // The list of topics, and the page of one topic with its partitions and replicas.
-import { addressOf } from './address.js';
+import { addressOf, addressWith } from './address.js';
 import { badge, card, facts, h, userText } from './dom.js';
 import { atLeastUnless, byteRate, bytes, count, duration, sentence, UNKNOWN } from './format.js';
 import { groupColumns, topicLink } from './groups.js';
-import { listCard, listQuery } from './table.js';
+import { recordsAddress } from './record_links.js';
+import { listCard, listQuery, table } from './table.js';
 
 const topicBadges = (topic) => [
   topic.offline > 0 && badge('bad', `${count(topic.offline)} offline`),
@@ -74,10 +75,27 @@ const readerList = {
   columns: [groupColumns.id, groupColumns.state, groupColumns.members, groupColumns.lagTime, groupColumns.lag],
 };
 
-function settings(configs) {
-  if (configs === null) return h('p.empty', {}, 'The settings need DescribeConfigs on the topic.');
-  const pairs = Object.entries(configs).map(([name, value]) => [name, userText(value)]);
-  return pairs.length > 0 ? facts(pairs) : h('p.empty', {}, 'The topic has the cluster’s defaults.');
+const MAIN_SETTINGS = ['cleanup.policy', 'compression.type', 'max.message.bytes', 'min.insync.replicas', 'retention.bytes', 'retention.ms'];
+const SOURCES = { topic: 'this topic', node: 'this node', cluster: 'the cluster', file: 'this node’s file', default: 'default' };
+
+function settingValue({ name, value }) {
+  const format = name.endsWith('.ms') ? duration : name.endsWith('.bytes') && bytes;
+  const number = Number(value);
+  return [value === '' ? UNKNOWN : userText(value), format && Number.isSafeInteger(number) && number >= 1000 && ` (${format(number)})`];
+}
+
+/** @type {import('./table.js').Column[]} */
+const settingColumns = [
+  { title: 'Setting', cell: (row) => [h('span.name', { title: row.description }, row.name), !row.has_effect && badge('plain', 'no effect')] },
+  { title: 'Value', cell: settingValue },
+  { title: 'Set by', cell: (row) => (row.source === 'topic' ? badge('good', SOURCES.topic) : SOURCES[row.source]) },
+];
+
+function settingsCard(settings, showsAll) {
+  if (settings === null) return card('Effective settings', null, h('p.empty', {}, 'The settings need DescribeConfigs on the topic.'));
+  const items = settings.filter((row) => showsAll || row.source !== 'default' || MAIN_SETTINGS.includes(row.name)).sort((a, b) => a.name.localeCompare(b.name));
+  const toggle = h('a', { href: addressWith({ settings: showsAll ? null : 'all' }) }, showsAll ? 'Show fewer' : `Show all ${settings.length}`);
+  return card('Effective settings', toggle, table(settingColumns, { data: { items, missing: [] } }, ''));
 }
 
 /** @type {import('./app.js').Page} */
@@ -91,7 +109,8 @@ export const topicPage = {
   }),
   render: ({ topics, partitions, groups }, params) => {
     const topic = partitions.data && topics.data?.items[0];
-    const heading = h('div.title', {}, h('a', { href: addressOf('topics') }, 'Topics'), h('h1', {}, userText(params.name ?? UNKNOWN), topic && topicBadges(topic)));
+    const heading = h('div.title', {}, h('a', { href: addressOf('topics') }, 'Topics'), h('h1', {}, userText(params.name ?? UNKNOWN), topic && topicBadges(topic)),
+      topic && h('a.button.action', { href: recordsAddress(topic.name) }, 'Show records'));
     if (!topic) return [heading, h('p.empty', {}, sentence(partitions.error ?? topics.error ?? 'the topic has just been deleted'))];
     const { size, written, read, records, partitions: partitionCount, replicas } = topicColumns;
     return [
@@ -103,7 +122,7 @@ export const topicPage = {
       ])),
       listCard('Partitions', partitions.data.items.some((row) => row.uploaded_end !== null) ? tieredPartitionList : partitionList, partitions, params),
       listCard('Groups', readerList, groups, params),
-      card('Overridden settings', null, settings(partitions.data.topic.configs)),
+      settingsCard(partitions.data.topic.settings, params.settings === 'all'),
     ];
   },
 };
