@@ -78,6 +78,8 @@ class ApplyPlanner {
     for (const auto& [acl, where] : wanted) {
       if (live_.acls->contains(acl)) continue;
       plan_.added_acls.push_back(acl);
+      if (acl.principal.ends_with('\n') || acl.resource_name.ends_with('\n'))
+        warn(where, "a name in the ACL ends with a line break; write it without | or >");
       if (const auto why =
               ineffective_acl_warning(acl, "write an ACL for each name, or use pattern: prefixed"))
         warn(where, *why);

@@ -141,9 +141,6 @@ Answer<void> add_wanted_acls(const YamlNode& node, ClusterSpec& spec) {
   CLI_LET(principal, required_text(node, "ACL", "principal"));
   CLI_LET(host, optional_text(node, "host", "*"));
   CLI_LET(permission, only_acl_key(node, permission_words()));
-  if ((principal + host + acl.resource_name).find('\n') != std::string::npos)
-    return file_mistake(node.where, "a name in the ACL has a line break",
-                        "write it without | or >");
   acl.principal = principal_named(principal);
   acl.host = host;
   acl.permission = permission.second;

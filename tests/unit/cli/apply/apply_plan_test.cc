@@ -18,6 +18,13 @@ std::string planned_text(const LiveCluster& live, const std::string& yaml, bool 
 }
 }  // namespace
 
+TEST_CASE("apply: a principal from a block scalar causes a warning") {
+  const ClusterSpec spec = spec_from("acls:\n- principal: |\n    a\n  deny: all\n  topic: t");
+  REQUIRE(plan_apply(spec, cluster_from(kPlannedCluster), {})
+              .warnings.at(0)
+              .starts_with("f:2: a name in the ACL ends with a line break"));
+}
+
 TEST_CASE("apply: the plan has the differences, in a safe order") {
   const std::vector<std::tuple<std::string, bool, std::string>> cases = {
       {kPlannedCluster, true, ""},

@@ -45,8 +45,6 @@ TEST_CASE("apply: a mistake is reported with its line") {
       {"topics:\n- name: a\n  config:\n    retention.ms:\n\n", "f:4: retention.ms has no value"},
       {topic_with_config("cleanup.policy: compact,delete"), "f:1: delete has no value"},
       {topic_with_config("retention: {ms: 1}"), "f:1: retention takes a single"},
-      {"acls:\n- principal: |\n    a\n  deny: all\n  topic: t",
-       "f:2: a name in the ACL has a line break"},
       {"acls: [{principal: a, topic: t}]", "f:1: an ACL needs exactly one of deny, allow"},
       {"acls: [{principal: a, allow: all, topic: t, group: g}]", "f:1: an ACL needs exactly"},
       {"acls: [{principal: a, allow: any, topic: t}]", "f:1: there is no operation"},

@@ -229,7 +229,7 @@ TEST_CASE("scan: windows cross a large gap in few steps, and stay small behind i
   int steps = 0;
   for (Offset end = f.logs[0].end; end > kHugeLogStart; ++steps) {
     const BatchWindow window = reader.read_last(f, kHugeLogStart, end).value();
-    REQUIRE(window.stored_bytes <= kWindowBytesMax + kWindowBytes);
+    REQUIRE(window.batches.size() * 100'000 <= kWindowBytesMax + kWindowBytes);
     batches += window.batches.size();
     end = window.start;
   }
