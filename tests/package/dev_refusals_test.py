@@ -19,7 +19,7 @@ class RefusalTest(unittest.TestCase):
         self.bin = self.folder / "bin"
         self.bin.mkdir()
         (self.folder / "os-release").write_text("ID=amzn\nVERSION_ID=2023\n")
-        for file in (ROOT / "dev", ROOT / "tests/run.py", *ROOT.glob("deploy/local/*.*"), *ROOT.glob("deploy/debian/*.sh")):
+        for file in (ROOT / "dev", ROOT / "tests/run.py", *ROOT.glob("deploy/local/*.sh"), *ROOT.glob("deploy/local/*.py"), *ROOT.glob("deploy/debian/*.sh")):
             copy = self.folder / file.relative_to(ROOT)
             copy.parent.mkdir(parents=True, exist_ok=True)
             copy.write_text(file.read_text().replace("/etc/os-release", f"{self.folder}/os-release").replace(":/usr/sbin:/sbin", ""))
