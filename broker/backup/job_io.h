@@ -51,26 +51,37 @@ class JobIo {
         std::move(done));
   }
   /// Reads an object, and decodes it on the I/O pool. `done` also gets the errors that concern only
-  /// this object.
+  /// this object. An object that seems corrupt is read again, because only the response may have
+  /// been.
   template <class Decode, class OnResult>
-  void read(storage::ObjectRequest request, const Decode& decode, const OnResult& done) {
+  void read(storage::ObjectRequest request, const Decode& decode, const OnResult& done,
+            int retries = kCorruptReadRetries) {
+    using Decoded = std::invoke_result_t<Decode, SharedBytes>;
+    const auto on_decoded = [this, request, decode, done, retries](const Decoded& decoded) {
+      if (decoded || retries == 0 || decoded.error().code != ErrorCode::kCorrupt)
+        return done(decoded);
+      read(request, decode, done, retries - 1);
+    };
     const auto charge =
         std::make_shared<MemoryCharge>(context_.shard.config.tier->blocks, request.bytes);
     context_.io.send(
         scope_, with_timeout(std::move(request)),
-        [this, decode, done, charge](const Result<storage::ObjectResponse>& response) {
+        [this, decode, done, on_decoded, charge](const Result<storage::ObjectResponse>& response) {
           if (response)
-            return compute([decode, charge, body = response->body] { return decode(body); }, done);
+            return compute([decode, charge, body = response->body] { return decode(body); },
+                           on_decoded);
           const ErrorCode code = response.error().code;
           if (code != ErrorCode::kNotFound && code != ErrorCode::kCorrupt)
             return finish(fail(response.error()));
-          done(std::invoke_result_t<Decode, SharedBytes>(fail(response.error())));
+          done(Decoded(fail(response.error())));
         });
   }
   void read_offset_list(const controller::OffsetList& list,
                         const DoneWith<Result<std::vector<storage::SavedGroup>>>& done);
 
  private:
+  static constexpr int kCorruptReadRetries = 3;
+
   static storage::ObjectRequest with_timeout(storage::ObjectRequest request);
 
   TierContext& context_;

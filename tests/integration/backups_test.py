@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """A deleted topic and a lost cluster come back from the bucket, with the commands of docs/operations/backup.md."""
 
+import dataclasses
 import os
 import re
 import shutil
@@ -18,6 +19,18 @@ BLOCKS = re.findall(r"```console\n(.*?)```", (harness.ROOT / "docs/operations/ba
 
 def lines(first, end):
     return "".join(f"{number}\n" for number in range(first, end))
+
+
+def corrupting_first_reads():
+    paths = set()
+
+    def fault(request, serve):
+        response = serve(request)
+        if request.command != "GET" or "?" in request.path or request.path in paths:
+            return response
+        paths.add(request.path)
+        return dataclasses.replace(response, body=response.body[::-1])
+    return fault
 
 
 class BackupsTest(unittest.TestCase):
@@ -63,6 +76,9 @@ class BackupsTest(unittest.TestCase):
         self.assertRegex(self.millrace("topic", "describe", "orders").stdout, r"(?s)max.message.bytes=500000.*1000 of them only there")
 
         time = self.millrace("backup", "now", "-o", "name").stdout.strip()
+        self.bucket.lasting_fault = corrupting_first_reads()
+        self.millrace("backup", "verify")
+        self.bucket.lasting_fault = None
         self.millrace("topic", "delete-records", "orders", "--before", "1100", "--yes")
         self.run_page("--as orders-old", TIME=time)
         self.assertEqual((self.read("orders"), self.read("orders-old")), ("", lines(0, 1100)))
