@@ -169,7 +169,7 @@ Answer<void> check_access_changes(const ApplyPlan& plan, const ClusterSpec& spec
     for (auto* rules : {&before, &before_pruning, &after})
       rules->set_matches_networks(live.networks_match);
     for (const PossibleCaller& caller : callers) {
-      // Whoever changes ACLs without this right is a super user, whom Kafka does not report.
+      // A caller that changes ACLs without this right is a super user, which Kafka does not report.
       if (!caller.has({controller::Operation::kAlter}, before)) continue;
       for (const NeededRight& right : rights) {
         if (!caller.has(right, after) && caller.has(right, before))
