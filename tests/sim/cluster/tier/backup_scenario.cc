@@ -45,6 +45,7 @@ void BackupScenario::on_image(const controller::MetadataImage& image) {
 }
 
 void BackupScenario::finish() {
+  cluster_.bucket().corrupt_manifest_repeats = 4;  // more than a sweep retries
   ledger_.stop();
   if (!cluster_.run_until(std::chrono::seconds(120), [this] { return ledger_.has_stopped(); }))
     cluster_.violate("B3: all is healed, and a restore does not end");

@@ -7,6 +7,16 @@ Duration FaultyBucket::delay() {
       random_.between(1, has_faults && random_.chance(1, 20) ? 3000 : 30));
 }
 
+bool FaultyBucket::corrupts_read(const std::string& name) {
+  if (!corrupts_manifests || !name.ends_with(".manifest"))
+    return has_faults && random_.chance(1, 20);
+  int& left = corrupt_reads_left_[name];
+  if (left == 0 && random_.chance(1, 20)) left = 1 + corrupt_manifest_repeats;
+  if (left == 0) return false;
+  --left;
+  return true;
+}
+
 Result<storage::ObjectResponse> FaultyBucket::serve(const storage::ObjectRequest& request) {
   if (request.operation == storage::ObjectOperation::kDelete) on_delete(request.name);
   if (has_faults && random_.chance(1, 40)) {
@@ -16,9 +26,7 @@ Result<storage::ObjectResponse> FaultyBucket::serve(const storage::ObjectRequest
     return fail(ErrorCode::kTimedOut, "no response");
   }
   auto response = store.serve(request);
-  const bool may_corrupt =
-      has_faults || (corrupts_manifests && request.name.ends_with(".manifest"));
-  if (may_corrupt && response && !response->body.empty() && random_.chance(1, 20)) {
+  if (response && !response->body.empty() && corrupts_read(request.name)) {
     std::vector<std::uint8_t> bytes = BytesChain(response->body).flatten();
     bytes[random_.below(bytes.size())] ^= 1;
     response->body = SharedBytes::own(std::move(bytes));

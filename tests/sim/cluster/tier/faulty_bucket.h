@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 
 #include "base/random.h"
 #include "tests/sim/cluster/scheduler.h"
@@ -19,13 +20,17 @@ class FaultyBucket {
   Duration delay();
 
   SimBucket store;
-  bool has_faults = false;          // some requests are slow, fail, or return a wrong bit
-  bool corrupts_manifests = false;  // only the last, and only for those
+  bool has_faults = false;           // some requests are slow, fail, or return a wrong bit
+  bool corrupts_manifests = false;   // only the last, and only for those
+  int corrupt_manifest_repeats = 0;  // further reads of such a manifest that are corrupt too
   std::function<void(const std::string& name)> on_delete = [](const std::string& /*name*/) {};
 
  private:
+  bool corrupts_read(const std::string& name);
+
   Scheduler& scheduler_;
   Random& random_;
+  std::map<std::string, int> corrupt_reads_left_;
 };
 
 }  // namespace millrace::sim
