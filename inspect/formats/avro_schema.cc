@@ -50,10 +50,12 @@ class AvroSchemaParser {
     if (name.is_structured()) return parse(name, space);
     if (!name.is_string()) return fail(ErrorCode::kMalformed, "a type is missing");
     const auto& text = name.get_ref<const std::string&>();
+    // A type may be named "record", "array" or "map".
+    const bool is_definition =
+        json.contains("name") || json.contains("items") || json.contains("values");
     for (const auto& full_name : {avro_full_name(text, space), text}) {
       const auto found = named_.find(full_name);
-      // A record may be named "record" or "error".
-      if (found != named_.end() && !json.contains("name")) return found->second;
+      if (found != named_.end() && !is_definition) return found->second;
     }
     for (const auto& [keyword, kind] : kAvroKinds) {
       if (text == keyword) return define(kind, json, space);

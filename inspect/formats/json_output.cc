@@ -13,7 +13,10 @@ namespace {
 struct JsonCompactor {
   bool null() { return token("null"); }
   bool boolean(bool value) { return token(value ? "true" : "false"); }
-  bool number_integer(std::int64_t value) { return token(std::to_string(value)); }
+  /// Gets only numbers with a minus sign.
+  bool number_integer(std::int64_t value) {
+    return token(value == 0 ? "-0" : std::to_string(value));
+  }
   bool number_unsigned(std::uint64_t value) { return token(std::to_string(value)); }
   bool number_float(double /*value*/, const std::string& digits) { return token(digits); }
   static bool binary(const nlohmann::json::binary_t& /*value*/) { return false; }

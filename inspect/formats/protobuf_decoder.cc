@@ -11,6 +11,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/utf8.h"
 #include "inspect/decode_limits.h"
 #include "inspect/formats/json_output.h"
 #include "inspect/formats/protobuf_imports.h"
@@ -103,6 +104,40 @@ Result<std::int64_t> take_message_index(std::string_view& payload) {
   return value;
 }
 
+/// Fails for data that libprotobuf would silently leave out of the JSON. Sets `has_proto2` if the
+/// message or one within it is of proto2.
+Status check_convertible(const pb::Message& message, bool& has_proto2) {
+  const bool is_proto2 =
+      message.GetDescriptor()->file()->syntax() != pb::FileDescriptor::SYNTAX_PROTO3;
+  has_proto2 |= is_proto2;
+  const pb::Reflection& reflection = *message.GetReflection();
+  std::vector<const pb::FieldDescriptor*> fields;
+  reflection.ListFields(message, &fields);
+  for (const auto* field : fields) {
+    const auto refuse = [field](const char* what) {
+      return fail(
+          ErrorCode::kInvalidRecord,
+          fmt::format("cannot convert the data: the field {} is {}", field->full_name(), what));
+    };
+    if (field->is_extension()) return refuse("an extension");
+    if (field->type() == pb::FieldDescriptor::TYPE_GROUP) return refuse("a group");
+    const bool is_list = field->is_repeated();
+    const int count = is_list ? reflection.FieldSize(message, field) : 1;
+    for (int i = 0; i < count; ++i) {
+      if (field->message_type() != nullptr) {
+        const pb::Message& inner = is_list ? reflection.GetRepeatedMessage(message, field, i)
+                                           : reflection.GetMessage(message, field);
+        RETURN_IF_ERROR(check_convertible(inner, has_proto2));
+      } else if (is_proto2 && field->type() == pb::FieldDescriptor::TYPE_STRING) {
+        const std::string text = is_list ? reflection.GetRepeatedString(message, field, i)
+                                         : reflection.GetString(message, field);
+        if (!is_utf8(text)) return refuse("not UTF-8");
+      }
+    }
+  }
+  return {};
+}
+
 class ProtobufSchema {
  public:
   Status build(const Schema& schema) {
@@ -129,10 +164,12 @@ class ProtobufSchema {
     message->DiscardUnknownFields();
     if (message->ByteSizeLong() != size)
       return schema_mismatch(fmt::format("it has fields that {} lacks", type->full_name()));
+    bool has_proto2 = false;
+    RETURN_IF_ERROR(check_convertible(*message, has_proto2));
     pb::util::JsonPrintOptions options;
     options.preserve_proto_field_names = true;
     // Only in proto3 is an absent field the same as its default.
-    options.always_print_primitive_fields = root_.syntax() == "proto3";
+    options.always_print_primitive_fields = !has_proto2;
     std::string json;
     if (const auto status = pb::util::MessageToJsonString(*message, &json, options); !status.ok())
       return fail(ErrorCode::kInvalidRecord,

@@ -31,6 +31,16 @@ TEST_CASE("an Avro name is resolved in the enclosing namespace") {
           R"({"x":"A","y":"B","z":{"x":"A","y":"B","z":null}})");
 }
 
+TEST_CASE("an Avro type may be named array or map") {
+  const std::string text = R"({"type":"record","name":"R","fields":[
+      {"name":"a","type":{"type":"record","name":"array","fields":[]}},
+      {"name":"b","type":{"type":"enum","name":"map","symbols":["A"]}},
+      {"name":"c","type":{"type":"array","items":"array"}},
+      {"name":"d","type":{"type":"map","values":{"type":"map"}}}]})";
+  REQUIRE(json_or_error({.text = text}, "\0\2\0\2\2k\0\0"s) ==
+          R"({"a":{},"b":"A","c":[{}],"d":{"k":"A"}})");
+}
+
 TEST_CASE("bad Avro data or a bad schema gives a reason") {
   const std::string huge = "\xfe" + repeated("\xff", 8) + "\1";
   const std::array<std::string, 3> cases[] = {

@@ -8,6 +8,7 @@ TEST_CASE("compact JSON keeps order and digits, and has few escapes") {
   const std::string text = R"( {"z": [1.10, 123456789012345678901, {}], "a": "\u003c\n\u0001:"} )";
   const std::string compact = R"({"z":[1.10,123456789012345678901,{}],"a":"<\n\u0001:"})";
   REQUIRE(compact_json(text, compact.size()).value() == compact);
+  REQUIRE(compact_json("[-0, 0, -1]", 100).value() == "[-0,0,-1]");
   REQUIRE_ERROR(compact_json(text, compact.size() - 1), ErrorCode::kLimitReached);
 }
 

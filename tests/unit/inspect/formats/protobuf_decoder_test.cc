@@ -1,5 +1,7 @@
 #include "inspect/formats/protobuf_decoder.h"
 
+#include <fmt/format.h>
+
 #include "tests/unit/inspect/fixtures.h"
 
 namespace millrace::inspect {
@@ -51,6 +53,50 @@ TEST_CASE("Protobuf imports come from references or are built in") {
 TEST_CASE("an absent field of proto2 is left out") {
   REQUIRE(json_or_error({SchemaType::kProtobuf, "message A { optional int32 a = 1; }"}, "\0"s) ==
           "{}");
+}
+
+TEST_CASE("a proto2 message in a proto3 record gets no default values") {
+  Schema schema = proto3("import 'old.proto'; message A { Old old = 1; int32 n = 2; }");
+  schema.references = {{"old.proto", "message Old { optional int32 absent = 1; }"}};
+  REQUIRE(json_or_error(schema, "\0\n\0"s) == R"({"old":{}})");
+  REQUIRE(json_or_error(schema, "\0"s) == R"({"n":0})");
+}
+
+TEST_CASE("a Protobuf record is not shown with a part of its data missing") {
+  const Schema schema{SchemaType::kProtobuf, R"(
+    message A {
+      optional group G = 1 {}
+      optional string s = 2; repeated string list = 3; repeated A a = 4; optional bytes b = 5;
+      extensions 6;
+    }
+    extend A { optional int32 e = 6; })"};
+  const std::array<std::string, 2> cases[] = {{"\x0b\x0c", "A.g is a group"},
+                                              {"\x12\1\xff", "A.s is not UTF-8"},
+                                              {"\x1a\1x\x1a\1\xff", "A.list is not UTF-8"},
+                                              {"\x22\2\x30\1", "e is an extension"},
+                                              {"\x12\1x\x2a\1\xff", R"({"s":"x","b":"/w=="})"}};
+  for (const auto& [payload, expected] : cases)
+    REQUIRE_CONTAINS(json_or_error(schema, '\0' + payload), expected);
+}
+
+TEST_CASE("the types of google/type need no reference") {
+  const std::array<std::string, 4> cases[] = {
+      {"calendar_period", "CalendarPeriod", "\x08\7", R"("YEAR")"},
+      {"color", "Color", "\n\2\x22\0"s, R"("alpha":0)"},
+      {"datetime", "DateTime", "\n\5\x4a\3\n\1Z", R"("time_zone":{"id":"Z")"},
+      {"dayofweek", "DayOfWeek", "\x08\7", R"("SUNDAY")"},
+      {"expr", "Expr", "\n\3\x22\1x", R"("location":"x")"},
+      {"fraction", "Fraction", "\n\2\x10\3", R"("denominator":"3")"},
+      {"interval", "Interval", "\n\2\x12\0"s, R"("end_time":"1970)"},
+      {"month", "Month", "\x08\x0c", R"("DECEMBER")"},
+      {"phone_number", "PhoneNumber", "\n\3\x1a\1x", R"("extension":"x")"},
+      {"postal_address", "PostalAddress", "\n\3\x5a\1x", R"("organization":"x")"},
+      {"quaternion", "Quaternion", "\n\0"s, R"("w":0)"}};
+  for (const auto& [file, type, payload, json] : cases) {
+    const Schema schema = proto3(fmt::format(
+        "import 'google/type/{}.proto'; message A {{ google.type.{} a = 1; }}", file, type));
+    REQUIRE_CONTAINS(json_or_error(schema, '\0' + payload), json);
+  }
 }
 
 TEST_CASE("bad Protobuf data or a bad schema gives a reason") {
