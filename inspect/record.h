@@ -20,7 +20,7 @@ struct Decoded {
   std::optional<SchemaType> type{};  // unknown if the registry did not return the schema
   std::string json{};                // without white space between tokens
   std::string error{};
-  bool is_retriable = false;  // the error is one of the registry, and not of this record
+  bool is_retriable = false;  // the registry or the decoder process was unavailable
 
   friend bool operator==(const Decoded&, const Decoded&) = default;
 };

@@ -71,6 +71,7 @@ std::size_t RecordDecoder::decode(std::span<Record> records, SchemaRegistry::Tim
   std::size_t json_bytes = 0;
   child_.run(list.jobs, [&](Result<std::string> json) {
     const JobList::Target target = *next++;
+    target.decoded->is_retriable = !json && json.error().code != ErrorCode::kInvalidRecord;
     set_outcome(*target.decoded, std::move(json));
     json_bytes += target.decoded->json.size();
     if (next != list.targets.end() && next->record_index == target.record_index) return true;

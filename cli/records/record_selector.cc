@@ -23,7 +23,7 @@ Answer<void> check_was_searched(const Record& record) {
         {ExitCode::kFailed, "NOT_DECODED", record.topic,
          fmt::format("offset {} of {}/{} cannot be searched: {}", record.offset.value(),
                      record.topic, record.partition.value(), printable((*decoded)->error)),
-         "the group has not committed it; run the command again when the registry works"});
+         "the group has not committed it; run the command again when that is fixed"});
   }
   return {};
 }

@@ -106,7 +106,8 @@ Result<std::string> DecoderClient::receive() {
     const int status = child_->stop();
     child_.reset();
     Error error = std::move(response).error();
-    if (error.code == ErrorCode::kIo) error.message = describe_exit(status, limits());
+    if (error.code == ErrorCode::kIo)
+      error = {ErrorCode::kInvalidRecord, describe_exit(status, limits())};
     return fail_in("the decoder failed", std::move(error));
   }
   const bool is_json = response->starts_with(kJsonTag);

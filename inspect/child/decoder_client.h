@@ -34,7 +34,8 @@ class DecoderClient {
     std::function<bool()> is_cancelled = nullptr;
     std::vector<std::string> command{};  // empty: this program
   };
-  /// Gets the JSON of the next job, and returns whether to continue.
+  /// Gets the JSON of the next job, and returns whether to continue. The error is kInvalidRecord
+  /// if the job has failed in the child or has ended it.
   using OnResult = std::function<bool(Result<std::string>)>;
 
   explicit DecoderClient(Options options);

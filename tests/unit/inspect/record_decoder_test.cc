@@ -33,4 +33,15 @@ TEST_CASE("decoding returns after a whole record when time or JSON bytes run out
   REQUIRE(decoder.decode(records, SchemaRegistry::Time::min()) == 1);
 }
 
+TEST_CASE("a decoder that cannot start is a retriable error, and one that crashes is not") {
+  FakeRegistry server;
+  server.add(1, "s:");
+  Record record{.value = "\0\0\0\0\1crash"s};
+  REQUIRE(RecordDecoder(server.client(), {.command = {"/no/such"}}).decode({&record, 1}) == 1);
+  REQUIRE(record.decoded_value->is_retriable);
+  REQUIRE(RecordDecoder(server.client(), faulty_child()).decode({&record, 1}) == 1);
+  REQUIRE_CONTAINS(record.decoded_value->error, "the decoder failed");
+  REQUIRE_FALSE(record.decoded_value->is_retriable);
+}
+
 }  // namespace millrace::inspect
