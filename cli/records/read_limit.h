@@ -23,7 +23,7 @@ struct ReadLimit {
   }
 };
 
-/// "N" or "@TIME".
+/// "N", "@TIME", "@now" or "@+DURATION".
 Answer<ReadLimit> parse_read_limit(std::string_view text, TimestampMs now);
 
 }  // namespace millrace::cli
