@@ -120,6 +120,14 @@ class OneNodeTest(harness.NodeTest):
         self.assertEqual(read_all(self.node, "payments", grep='"id":922'), [items[3]])
         self.assertEqual(read_all(self.node, "payments", grep='"id":1|plain'), items[:3:-1])
 
+    def test_a_search_reports_undecoded_keys_once(self):
+        self.node.create_topic("keys")
+        produce(self.node, "keys", [{"key": framed(schema_id, b"\2k")} for schema_id in (996, 997)])
+        page = request(self.node, "keys", key="k").json
+        reason = "some keys or values were searched without decoding: schema 997: not found in the schema registry"
+        self.assertEqual((page["items"], page["problems"]), ([], [{"partitions": [0], "reason": reason, "retriable": False}]))
+        self.assertEqual(request(self.node, "keys").json["problems"], [])
+
     def test_other_sites_and_bad_parameters(self):
         self.node.create_topic("guarded")
         for headers, status in (({"Host": "rebound.test:9644"}, 403), ({"Host": "Console.test"}, 200), ({"Host": "localhost:1"}, 200),

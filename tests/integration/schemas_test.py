@@ -7,7 +7,9 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import subprocess
+import threading
 import time
 import unittest
 from unittest import mock
@@ -29,9 +31,9 @@ class ConsumeTest(harness.NodeTest):
     def consume(self, *options, check=True):
         return self.node.millrace("consume", self.topic, *options, check=check)
 
-    def follow(self, *options):
+    def follow(self, *options, stderr=None):
         process = self.enterContext(subprocess.Popen(
-            [harness.BIN / "millrace", "consume", self.topic, "-b", self.node.address, *options], stdout=subprocess.PIPE, text=True))
+            [harness.BIN / "millrace", "consume", self.topic, "-b", self.node.address, *options], stdout=subprocess.PIPE, stderr=stderr, text=True))
         self.addCleanup(process.kill)
         return process
 
@@ -54,6 +56,8 @@ class SelectionTest(ConsumeTest):
         for options, expected in {
             "--until 3": "a0 a1 a2 b0 b1",
             "--until 0": "",
+            "--until @now -p 1": "b0 b1",
+            "--until @+100ms -p 1": "b0 b1",
             "--offset 4 --until 100 -p 0": "a4 a5",
             f"--offset @{self.start_ms + 1} --until @{self.start_ms + 3}": "a1 a2 b1",
             "--offset end --until @-1s": "",
@@ -110,6 +114,9 @@ class DecodingTest(ConsumeTest):
 
     def write(self, values):
         self.node.create_topic(self.topic, max_message_bytes=30_000_000)
+        self.append(values)
+
+    def append(self, values):
         self.produce([{"value": base64.b64encode(value).decode(), "value_encoding": "base64"} for value in values],
                      "-X", "message.max.bytes=30000000")
 
@@ -171,6 +178,48 @@ class DecodingTest(ConsumeTest):
         with mock.patch.object(self.registry, "respond", return_value=None):
             self.assertIn("the group has not committed it", self.consume(*options, check=False).stderr)
         self.assertEqual(self.consume(*options).stdout, "2\n")
+
+    def test_a_key_that_is_not_decoded_gives_a_warning(self):
+        self.write_numbers(1)
+        self.produce([{"key": framed(99, b"k").decode(), "value": framed(1, b"\4").decode()}])
+        warning = f"warning: the key at offset 1 of {self.topic}/0 was not decoded: schema 99: not found in the schema registry\n"
+        for options, expected in (((), "1\n2\n"), (("--key", "k"), "")):
+            done = self.decode(*options)
+            self.assertEqual((done.stdout, done.stderr), (expected, warning))
+
+    def follow_as_member(self):
+        """Returns the command, which has printed one record, and the process id of its decoder."""
+        self.write_numbers(1)
+        process = self.follow("--schema-registry", self.registry.url, "--group", self.topic, "--timeout", "1h", stderr=subprocess.PIPE)
+        self.assertEqual(process.stdout.readline(), "1\n")
+        return process, int(pathlib.Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
+
+    def interrupt_at_a_new_schema(self, process, decoder):
+        self.append([framed(self.registry.register("other", '"long"'), b"\4")])
+        harness.wait_until(lambda: "/schemas/ids/2" in self.registry.requests, "the request for the schema")
+        process.send_signal(signal.SIGINT)
+        self.assertEqual((process.communicate(timeout=harness.COMMAND_SECONDS), process.returncode), (("", ""), 0))
+        self.assertFalse(pathlib.Path(f"/proc/{decoder}").exists())
+
+    def test_ctrl_c_while_the_registry_is_stuck(self):
+        process, decoder = self.follow_as_member()
+        released = threading.Event()
+        self.addCleanup(released.set)
+
+        def hold(request):
+            self.registry.requests.append(request.path)
+            released.wait()
+        with mock.patch.object(self.registry, "respond", hold):
+            self.interrupt_at_a_new_schema(process, decoder)
+        released.set()
+        self.assertEqual(self.decode("--group", self.topic).stdout, "2\n")
+
+    def test_ctrl_c_while_the_decoder_is_stuck(self):
+        process, decoder = self.follow_as_member()
+        self.assertNotEqual(os.getpgid(decoder), os.getpgid(process.pid))  # a terminal signals the whole process group
+        os.kill(decoder, signal.SIGSTOP)
+        self.interrupt_at_a_new_schema(process, decoder)
+        self.assertEqual(self.decode("--group", self.topic).stdout, "2\n")
 
     def test_a_truncated_download_is_not_produced(self):
         self.write_numbers(1)
