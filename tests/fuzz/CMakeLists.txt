@@ -27,6 +27,11 @@ millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/so
   RUNS 5000 DEPS millrace_records_test_support millrace_security millrace_storage)
 millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/history.cc ${top}/node/console/report_codec.cc
   RUNS 5000 DEPS millrace_base millrace_console_proto)
+millrace_fuzzer(fuzz_scan_codec scan_codec_fuzz.cc ${top}/node/console/records/scan_codec.cc
+  ${top}/node/console/records/scan_query.cc
+  RUNS 10000 DEPS millrace_inspect millrace_console_proto absl::strings)
+millrace_fuzzer(fuzz_yaml_tree yaml_tree_fuzz.cc ${top}/cli/apply/yaml_tree.cc ${top}/cli/text/nearest.cc
+  RUNS 5000 DEPS millrace_base millrace::yaml absl::strings)
 millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
   RUNS 20000 DEPS millrace_kafka millrace_storage)
 millrace_fuzzer(fuzz_access_token access_token_fuzz.cc RUNS 3000 DEPS millrace_oauth millrace::cjose absl::strings)
