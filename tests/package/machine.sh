@@ -79,3 +79,15 @@ boot() {
   machine=$(first_process "$shell")
   wait_for systemd in_machine systemctl is-active --quiet basic.target
 }
+
+# Restarts the service with a schema registry. Its settings file is the same afterwards.
+decode_in_console() {
+  local settings=$root/etc/millrace/millrace.properties original
+  step "the console decodes a record, in a child process of the service"
+  original=$(cat "$settings")
+  printf '%s\n' millrace.console.records=true millrace.console.schema.registry.url=http://127.0.0.1:8081 >>"$settings"
+  in_machine systemctl restart millrace
+  cp "$(dirname "${BASH_SOURCE[0]}")/decode_record.sh" "$root/"
+  in_machine env PATH=/usr/local/bin:/usr/bin:/bin /decode_record.sh 9644 8081
+  printf '%s\n' "$original" >"$settings"
+}

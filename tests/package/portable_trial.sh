@@ -28,6 +28,8 @@ seq 1000 | in_machine /usr/local/bin/millrace produce kept
 in_machine systemctl restart millrace
 test "$(in_machine /usr/local/bin/millrace consume kept --exit-at-end | wc -l)" = 1000
 
+decode_in_console
+
 step "the listeners' certificate, with a key that only OpenSSL's legacy provider decrypts"
 (
   cd "$root/trial"

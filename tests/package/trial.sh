@@ -40,6 +40,8 @@ wait_for "the service" in_machine systemctl is-active --quiet millrace
 in_machine systemctl status --no-pager --lines=3 millrace
 test "$(in_machine millrace consume orders --exit-at-end | wc -l)" = 1000
 
+decode_in_console
+
 step "install $(basename "$newer") over it: configuration and data stay, the new program runs"
 echo "num.partitions=7" >>"$root/etc/millrace/millrace.properties"
 before=$(in_machine systemctl show --property=MainPID millrace)
