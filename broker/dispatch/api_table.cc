@@ -207,7 +207,9 @@ constexpr std::array kTable{
     entry<kafka::AlterMirrorRequest, start_alter_mirror>(
         kCluster, "Millrace's own: creates, pauses, promotes and deletes mirrors"),
     entry<kafka::DescribeMirrorsRequest, start_describe_mirrors>(
-        kCluster, "Millrace's own: the state of mirrors on this node"),
+        kCluster,
+        "Millrace's own: the state of mirrors on this node, and on request the ACLs that they have "
+        "copied"),
     entry<kafka::DescribeClientUsageRequest, start_describe_client_usage>(
         kCluster, "Millrace's own: what the clients of this node use, and their quotas"),
     entry<kafka::DescribeZoneTrafficRequest, start_describe_zone_traffic>(

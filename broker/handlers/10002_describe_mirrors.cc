@@ -7,6 +7,7 @@
 #include <cmath>
 #include <set>
 
+#include "broker/handler_support/acl_requests.h"
 #include "broker/handler_support/simple_controller_request.h"
 #include "broker/mirror/messages.h"
 #include "broker/requests/fan_out_request.h"
@@ -41,6 +42,14 @@ DescribedMirror describe_mirror(const controller::MetadataImage& image, const st
                              &controller::MirroredPartition::may_lack_tombstones)});
   }
   return described;
+}
+
+void add_copied_acls(const controller::Mirror& mirror, DescribedMirror& described) {
+  for (const controller::Acl& acl : mirror.copied_acls)
+    described.acls.push_back({static_cast<std::int8_t>(acl.resource), acl.name,
+                              static_cast<std::int8_t>(acl.pattern), acl.principal, acl.host,
+                              static_cast<std::int8_t>(acl.operation),
+                              static_cast<std::int8_t>(acl.permission)});
 }
 
 void add_shard_stats(const MirrorStats& stats, DescribedMirror& mirror) {
@@ -108,8 +117,9 @@ void hide_names(const Access& access, DescribedMirror& mirror) {
 
 class PendingDescribeMirrors final : public FanOutRequest<MirrorStatsResponse> {
  public:
-  PendingDescribeMirrors(Call call, std::size_t shards, std::optional<std::string> name)
-      : FanOutRequest(std::move(call), shards), name_(std::move(name)) {}
+  PendingDescribeMirrors(Call call, std::size_t shards, std::optional<std::string> name,
+                         bool lists_acls)
+      : FanOutRequest(std::move(call), shards), name_(std::move(name)), lists_acls_(lists_acls) {}
 
   void finish(HandlerContext& context) override {
     const controller::MetadataImage& image = context.metadata().image();
@@ -120,6 +130,7 @@ class PendingDescribeMirrors final : public FanOutRequest<MirrorStatsResponse> {
       if (name_ && *name_ != name) continue;
       DescribedMirror& described =
           response.mirrors.emplace_back(describe_mirror(image, name, mirror));
+      if (lists_acls_) add_copied_acls(mirror, described);
       for (const MirrorStatsResponse& shard : responses_) {
         const auto stats = std::ranges::find(shard.mirrors, name, &MirrorStats::name);
         if (stats != shard.mirrors.end()) add_shard_stats(*stats, described);
@@ -133,6 +144,7 @@ class PendingDescribeMirrors final : public FanOutRequest<MirrorStatsResponse> {
 
  private:
   const std::optional<std::string> name_;
+  const bool lists_acls_;
 };
 
 }  // namespace
@@ -144,10 +156,12 @@ void start_describe_mirrors(HandlerContext& context, Call call,
                                            kafka::KafkaError::kClusterAuthorizationFailed,
                                            "not allowed to describe the cluster");
   }
+  const bool lists_acls =
+      request.include_acls && !check_acl_request(context, call, Operation::kDescribe).has_value();
   const Token token = context.pending().next_token();
   const std::size_t shards = context.config().shard_count;
-  auto pending =
-      std::make_unique<PendingDescribeMirrors>(std::move(call), shards, std::move(request.name));
+  auto pending = std::make_unique<PendingDescribeMirrors>(std::move(call), shards,
+                                                          std::move(request.name), lists_acls);
   for (std::uint32_t shard = 0; shard < shards; ++shard) {
     pending->expect();
     context.send_to_shard(ShardIndex(static_cast<std::uint16_t>(shard)),

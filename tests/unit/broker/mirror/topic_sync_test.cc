@@ -3,6 +3,7 @@
 #include <absl/strings/str_join.h>
 
 #include "proto/kafka/messages/delete_topics.h"
+#include "tests/unit/broker/acl_node.h"
 #include "tests/unit/broker/mirror/mirror_fixture.h"
 
 namespace millrace::broker {
@@ -128,6 +129,32 @@ TEST_CASE("mirror: a mirror removes only the ACLs that it has created") {
   f.run(MirrorAction::kResumeAcls);
   REQUIRE(f.broker.image().acls()->size() == 1);
   REQUIRE(f.broker.image().acls()->contains(own));
+}
+
+TEST_CASE("mirror: the copied ACLs are listed on request, for a client that may describe ACLs") {
+  using Response = kafka::DescribeMirrorsResponse;
+  const controller::MirrorRecord record{
+      "m",
+      controller::Mirror{.source_cluster_id = "source",
+                         .spec = {{"x"}},
+                         .is_paused = true,
+                         .copied_acls = {allow_ann(Operation::kWrite, ResourceType::kTopic, "x")}}};
+  const auto mirrors = [](BrokerHarness& broker, bool include_acls) {
+    broker.settle();
+    return broker.ask<Response>(0, kafka::DescribeMirrorsRequest{"m", include_acls}).mirrors;
+  };
+  AclNode node;
+  node.broker.commit({record});
+  node.become("User:ann");
+  REQUIRE(mirrors(node.broker, true).empty());
+  node.add(allow_ann(Operation::kDescribe, ResourceType::kCluster, "kafka-cluster"));
+  REQUIRE(mirrors(node.broker, false).at(0).acls.empty());
+  REQUIRE(mirrors(node.broker, true).at(0).acls ==
+          std::vector<Response::MirroredAcl>{{2, "x", 3, "User:ann", "*", 4, 3}});
+
+  MirrorFixture without_authorizer;  // where DescribeAcls fails too
+  without_authorizer.broker.commit({record});
+  REQUIRE(mirrors(without_authorizer.broker, true).at(0).acls.empty());
 }
 
 TEST_CASE("mirror: a setting that is not accepted here is reported, and stops nothing") {
