@@ -8,22 +8,59 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <sstream>
 
 #include "base/settings/settings_text.h"
+#include "base/utf8.h"
 #include "cli/text/nearest.h"
 
 namespace millrace::cli {
 
 namespace {
 
+/// Finds what a word processor or a web page has left in a value without quotes. An ACL with such a
+/// name would match nobody.
+std::optional<std::string> pasted_text_mistake(const std::string& value) {
+  for (const char* quote : {"\u201c", "\u201d", "\u201e", "\u2018", "\u201a", "\u00ab"}) {
+    if (value.starts_with(quote))
+      return "typographic quotes would be part of the value; use \" instead";
+  }
+  for (const auto& [character, code] : {std::pair{"\u00a0", "00A0"},
+                                        {"\u00ad", "00AD"},
+                                        {"\u200b", "200B"},
+                                        {"\u200e", "200E"},
+                                        {"\u202f", "202F"},
+                                        {"\u2060", "2060"},
+                                        {"\u3000", "3000"},
+                                        {"\ufeff", "FEFF"}}) {
+    if (value.find(character) != std::string::npos)
+      return fmt::format(
+          "the invisible character U+{} would be part of the value; if that is intended, put the "
+          "value in quotes",
+          code);
+  }
+  return std::nullopt;
+}
+
+/// yaml-cpp places an empty value at the next token. Returns the line of the token before `mark`.
+int line_of_previous_token(std::string_view text, const YAML::Mark& mark) {
+  text = text.substr(0, static_cast<std::size_t>(mark.pos));
+  for (auto end = text.rfind('\n'); end != std::string_view::npos; end = text.rfind('\n')) {
+    const auto first = text.find_first_not_of(" \t", end + 1);
+    if (first != std::string_view::npos && text[first] != '#') break;
+    text = text.substr(0, end);
+  }
+  return static_cast<int>(std::ranges::count(text, '\n')) + 1;
+}
+
 /// Builds trees from yaml-cpp's events. Its own trees have no limits and allow duplicate keys. Only
 /// an exception can stop its parser.
 class YamlTreeBuilder final : public YAML::EventHandler {
  public:
-  YamlTreeBuilder(std::string file, std::size_t& tree_bytes)
-      : file_(std::move(file)), tree_bytes_(tree_bytes) {}
+  YamlTreeBuilder(std::string file, std::string_view text, std::size_t& tree_bytes)
+      : file_(std::move(file)), text_(text), tree_bytes_(tree_bytes) {}
 
   void OnDocumentStart(const YAML::Mark& mark) override {
     // The parser does not consume a stray comma, and would report empty documents for ever.
@@ -33,13 +70,18 @@ class YamlTreeBuilder final : public YAML::EventHandler {
   }
   void OnDocumentEnd() override {}
   void OnNull(const YAML::Mark& mark, YAML::anchor_t anchor) override {
+    if (!open_.empty() && open_.back().first.kind == YamlNode::Kind::kList)
+      refuse(line_of_previous_token(text_, mark),
+             "the list item has no value; if you mean the word null, put it in quotes");
     add(make(YamlNode::Kind::kNull, mark, ""), anchor);
   }
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     const bool is_unquoted = tag == "?";
-    if (is_unquoted && (value.starts_with("\u201c") || value.starts_with("\u2018")))
-      refuse(mark.line + 1, "typographic quotes would be part of the value; use \" instead");
+    if (const auto mistake = is_unquoted ? pasted_text_mistake(value) : std::nullopt)
+      refuse(mark.line + 1, *mistake);
+    if (!is_utf8(value))  // yaml-cpp decodes these two as ISO 8859-1
+      refuse(mark.line + 1, R"(the escapes \_ and \N are not supported; write \xA0 or \x85)");
     add(make(YamlNode::Kind::kScalar, mark, tag, value), anchor);
   }
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
@@ -142,6 +184,7 @@ class YamlTreeBuilder final : public YAML::EventHandler {
   }
 
   const std::string file_;
+  const std::string_view text_;
   std::size_t& tree_bytes_;
   std::vector<std::pair<YamlNode, YAML::anchor_t>> open_;
   std::map<YAML::anchor_t, YamlNode> anchors_;
@@ -211,7 +254,8 @@ Answer<std::vector<YamlNode>> parse_yaml(const SpecFile& file, std::size_t& tree
   // yaml-cpp takes the byte 4 for the end of its input.
   if (!decoded || decoded->find('\x04') != std::string::npos)
     return file_mistake({file.name}, "the file is not text", "save it as UTF-8");
-  const std::string text = absl::StrReplaceAll(*decoded, {{"\r\n", "\n"}, {"\r", "\n"}});
+  std::string text = absl::StrReplaceAll(*decoded, {{"\r\n", "\n"}, {"\r", "\n"}});
+  absl::StrReplaceAll({{"\n\ufeff", "\n"}}, &text);  // byte order marks of concatenated files
   const auto marks =
       std::ranges::count_if(text, [](char c) { return c == '[' || c == '{' || c == ','; });
   if (static_cast<std::size_t>(marks) > kYamlFlowMarksMax)
@@ -221,7 +265,7 @@ Answer<std::vector<YamlNode>> parse_yaml(const SpecFile& file, std::size_t& tree
         "split it");
   // Without an end marker, yaml-cpp lets an unclosed quote swallow the rest of the file.
   std::istringstream stream(text + "\n...\n");
-  YamlTreeBuilder builder(file.name, tree_bytes);
+  YamlTreeBuilder builder(file.name, text, tree_bytes);
   try {
     YAML::Parser parser(stream);
     while (parser.HandleNextDocument(builder)) {

@@ -13,6 +13,7 @@ TEST_CASE("apply: spellings of one file are read alike") {
         "\xef\xbb\xbftopics:\r\n  - name: no # it's\r\n    partitions: 010\r\n  - name: 010\r\n",
         "# caf\xe9\rtopics:\r- {name: no, partitions: '10'}\r- name: !!str 010\r",
         "---\ntopics: [{name: no, partitions: 10}]\n---\n---\ntopics: [{name: 010}]\n...\n",
+        "\ufefftopics: [{name: no, partitions: 10}]\r\n\ufeff---\r\ntopics: [{name: 010}]",
         "x-a: &a {name: b, partitions: 10}\ntopics: [{<<: *a, name: no}, {name: 010}]",
         "topics: [{<<: [{partitions: 10}, {partitions: 2}], name: no}, {name: 010}]",
         R"({"topics": [{"name": "no", "partitions": 10}, {"name": "010"}]})"}) {
@@ -25,6 +26,13 @@ TEST_CASE("apply: a mistake is reported with its line") {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"# nothing\n---\n", "f: the file is empty"},
       {"acls:\n- principal: \u201c*\u201d", "f:2: typographic quotes"},
+      {"acls:\n- principal: \u201ea\u201c", "f:2: typographic quotes"},
+      {"acls:\n- principal: a\u00a0# ours", "f:2: the invisible character U+00A0"},
+      {"acls:\n- group: \u200bg", "f:2: the invisible character U+200B"},
+      {"acls:\n- group: \"a\\_b\"", "f:2: the escapes"},
+      {"topics:\n  - name: a\n  - # b\n\n  # c\n  - name: d", "f:3: the list item has no value"},
+      {"# \u00e9\u00e9\u00e9\ntopics:\n-\n", "f:3: the list item has no value"},
+      {"topics:\n- name: a\n- null", "f:3: the list item has no value"},
       {"hello", "f:1: the file has to consist"},
       {"\n,", "f:2: unexpected character"},
       {"acls: []\n\x04", "f: the file is not text"},

@@ -11,7 +11,7 @@ topics:
 - {name: 'null', config: {millrace.retention.groups: [default], cleanup.policy: []}}
 - {name: 1e3, config: {millrace.retention.groups: 007, retention.ms: -1, preallocate: true}}
 acls:
-- {principal: 'User:CN=Zoë, O="a: #b"', deny: [read, write], group: "\t\n\\", host: '::1'}
+- {principal: 'User:CN=Zoë, O="a: #b"', deny: [read, write], group: "\t\n\\\u00a0\u200b\ufeff", host: '::1'}
 - {principal: '*', allow: all, transactional-id: '~', pattern: prefixed}
 quotas:
 - {user: <default>, default-client-id: true, config: {request_percentage: 0.00000001}}
