@@ -30,7 +30,8 @@ Answer<ApplyOptions> parse_apply_options(const Invocation& invocation) {
     return problem(usage_problem("--check", "give --check or --dry-run, not both"));
   CLI_LET(settings, connection_settings(invocation.globals.properties));
   ApplyOptions options{invocation.has("--prune"), own_principal(settings),
-                       invocation.text("--host"), invocation.has("--super-user")};
+                       invocation.text("--host"), invocation.has("--super-user"),
+                       invocation.has("--accept-loss")};
   if (const auto name = invocation.text("--principal")) options.principal = principal_named(*name);
   if (options.host && !parse_ip_address(*options.host))
     return problem(
@@ -115,7 +116,7 @@ class ApplyRun {
 
   Answer<void> approve(const ApplyPlan& plan, const std::vector<DiffRow>& rows) {
     const auto loss = std::ranges::find_if(rows, &DiffRow::deletes_records);
-    if (loss != rows.end() && !has("--accept-loss")) {
+    if (loss != rows.end() && !plan.accepts_loss) {
       return problem({ExitCode::kFailed, "LOSS_NOT_ACCEPTED", loss->name,
                       fmt::format("nothing was changed: {} of topic {} would delete records",
                                   *loss->key, loss->name),

@@ -20,11 +20,23 @@ bool is_removed_in_kafka_4(const std::string& name) {
          name == "message.timestamp.difference.max.ms";
 }
 
-bool may_be_mirrored(const AclEntry& acl) {
+bool may_have_copied(const AclMirror& mirror, const AclEntry& acl) {
+  if (mirror.copies) return mirror.copies->contains(acl);
   using controller::ResourceType;
   const auto type = static_cast<ResourceType>(acl.resource_type);
   return type == ResourceType::kTopic || type == ResourceType::kGroup ||
          type == ResourceType::kTransactionalId;
+}
+
+std::string spared_acls_warning(const AclMirror& mirror, std::size_t count) {
+  if (mirror.copies)
+    return fmt::format("--prune keeps the ACLs that mirror '{}' has copied ({} not in the files)",
+                       mirror.name, count);
+  return fmt::format(
+      "--prune keeps the ACLs of topics, groups and transactional ids ({} not in the files), "
+      "because the node does not report which ones mirror '{}' has copied; upgrade the cluster to "
+      "prune the others",
+      count, mirror.name);
 }
 
 class ApplyPlanner {
@@ -180,23 +192,19 @@ class ApplyPlanner {
   }
 
   void prune_acls(const std::map<AclEntry, FileLine>& wanted) {
-    std::size_t spared = 0;
+    auto& removed = plan_.removed_acls;
     for (const std::int8_t permission : {kAllowPermission, kDenyPermission}) {
       for (const AclEntry& acl : *live_.acls) {
-        if (acl.permission != permission || wanted.contains(acl)) continue;
-        if (live_.acl_mirror && may_be_mirrored(acl)) {
-          ++spared;
-        } else {
-          plan_.removed_acls.push_back(acl);
-        }
+        if (acl.permission == permission && !wanted.contains(acl)) removed.push_back(acl);
       }
     }
-    if (spared == 0) return;
-    plan_.spares_acls = true;
-    plan_.warnings.push_back(
-        fmt::format("--prune keeps the ACLs of topics, groups and transactional ids ({} not in the "
-                    "files), because mirror '{}' may have copied them",
-                    spared, *live_.acl_mirror));
+    for (const AclMirror& mirror : live_.acl_mirrors) {
+      const std::size_t spared =
+          std::erase_if(removed, [&](const AclEntry& acl) { return may_have_copied(mirror, acl); });
+      if (spared == 0) continue;
+      plan_.spares_acls = true;
+      plan_.warnings.push_back(spared_acls_warning(mirror, spared));
+    }
   }
 
   const LiveCluster& live_;
@@ -211,6 +219,7 @@ ApplyPlan plan_apply(const ClusterSpec& spec, const LiveCluster& live,
                      const ApplyOptions& options) {
   ApplyPlan plan;
   plan.warnings = live.warnings;
+  plan.accepts_loss = options.accepts_loss;
   ApplyPlanner planner(live, options.prunes, plan);
   for (const auto& [name, topic] : spec.topics) planner.plan_topic(name, topic);
   planner.check_partition_limit();

@@ -168,14 +168,21 @@ Answer<void> read_live_policies(Client& client, LiveCluster& live) {
   return {};
 }
 
-Answer<void> read_acl_mirror(Client& client, LiveCluster& live) {
-  CLI_LET(response, client.ask<kafka::DescribeMirrorsResponse>(
-                        [](std::int16_t) { return kafka::DescribeMirrorsRequest{std::nullopt}; }));
+Answer<void> read_acl_mirrors(Client& client, LiveCluster& live) {
+  CLI_LET(response, client.ask<kafka::DescribeMirrorsResponse>([](std::int16_t) {
+    return kafka::DescribeMirrorsRequest{.name = std::nullopt, .include_acls = true};
+  }));
   if (response.error_code != kafka::KafkaError::kNone)
     return problem(refused_by_node(response.error_code, response.error_message.value_or(""), "",
                                    "cannot describe mirrors"));
   for (const auto& mirror : response.mirrors) {
-    if (mirror.copied_acls > 0) live.acl_mirror = mirror.name;
+    if (mirror.copied_acls == 0) continue;
+    live.acl_mirrors.push_back({mirror.name});
+    if (std::ssize(mirror.acls) != mirror.copied_acls) continue;
+    auto& copies = live.acl_mirrors.back().copies.emplace();
+    for (const auto& acl : mirror.acls)
+      copies.insert({acl.resource_type, acl.resource_name, acl.resource_pattern_type, acl.principal,
+                     acl.host, acl.operation, acl.permission_type});
   }
   return {};
 }
@@ -205,8 +212,8 @@ Answer<LiveCluster> read_cluster_for(Client& client, const ClusterSpec& spec) {
   if (spec.quotas) CLI_TRY(read_live_quotas(client, live));
   if (spec.acls) CLI_TRY(read_live_acls(client, live));
   if (live.acls) CLI_TRY(read_live_policies(client, live));
-  // After the ACLs, so that the mirror's count includes every copy among them.
-  if (live.acls && live.is_millrace) CLI_TRY(read_acl_mirror(client, live));
+  // After the ACLs, so that the mirrors report every copy among them.
+  if (live.acls && live.is_millrace) CLI_TRY(read_acl_mirrors(client, live));
   return live;
 }
 

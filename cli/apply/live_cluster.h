@@ -24,6 +24,12 @@ struct LiveTopic {
   std::map<std::string, LiveConfig> configs{};
 };
 
+/// A mirror that has copied ACLs.
+struct AclMirror {
+  std::string name;
+  std::optional<std::set<AclEntry>> copies{};  // nothing: a node of 0.3.0 reports only their count
+};
+
 /// The part of a cluster's state that a command has read.
 struct LiveCluster {
   bool is_millrace = true;
@@ -36,8 +42,8 @@ struct LiveCluster {
   /// Every policy that a node has or, where it hides its settings, may have.
   std::vector<controller::AccessPolicy> policies;
   bool networks_match = true;
-  std::optional<std::string> acl_mirror;  // a mirror that has copied ACLs
-  std::vector<std::string> warnings;      // about what this release cannot represent, and skips
+  std::vector<AclMirror> acl_mirrors;
+  std::vector<std::string> warnings;  // about what this release cannot represent, and skips
 };
 
 /// Reads what is needed to plan `spec`, so that a file of topics needs rights on these only.

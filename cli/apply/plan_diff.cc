@@ -16,7 +16,7 @@ std::string shown_config_value(const std::string& name, const std::optional<std:
   return is_own ? text : fmt::format("default ({})", text);
 }
 
-void add_topic_diff(const PlannedTopic& topic, std::vector<DiffRow>& rows) {
+void add_topic_diff(const PlannedTopic& topic, bool accepts_loss, std::vector<DiffRow>& rows) {
   const DiffRow whole{topic.is_new() ? "create" : "update", "topic", topic.name};
   const auto add = [&](const std::string& key, std::string after) -> DiffRow& {
     DiffRow& row = rows.emplace_back(whole);
@@ -42,8 +42,8 @@ void add_topic_diff(const PlannedTopic& topic, std::vector<DiffRow>& rows) {
       row.before = shown_config_value(config.name, config.before->value, config.before->is_own);
     row.deletes_records = !config.loss.empty();
     if (row.deletes_records)
-      row.warning = fmt::format("{} {} (needs --accept-loss)", effective ? "deletes" : "may delete",
-                                config.loss);
+      row.warning = fmt::format("{} {}{}", effective ? "deletes" : "may delete", config.loss,
+                                accepts_loss ? "" : " (needs --accept-loss)");
   }
 }
 
@@ -67,7 +67,7 @@ std::vector<DiffRow> diff_rows(const ApplyPlan& plan) {
   std::vector<DiffRow> rows;
   rows.reserve(plan.added_acls.size());
   for (const AclEntry& acl : plan.added_acls) rows.push_back({"create", "acl", acl_sentence(acl)});
-  for (const PlannedTopic& topic : plan.topics) add_topic_diff(topic, rows);
+  for (const PlannedTopic& topic : plan.topics) add_topic_diff(topic, plan.accepts_loss, rows);
   for (const PlannedQuota& quota : plan.quotas) rows.push_back(quota_diff(quota));
   for (const AclEntry& acl : plan.removed_acls)
     rows.push_back({"delete", "acl", acl_sentence(acl)});

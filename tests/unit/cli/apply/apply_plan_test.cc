@@ -66,9 +66,20 @@ TEST_CASE("apply: the plan has the differences, in a safe order") {
   }
 }
 
+TEST_CASE("apply: pruning spares exactly the copies of each mirror") {
+  LiveCluster live = cluster_from("acls: [{principal: a, allow: [read, write, alter], topic: t}]");
+  for (const std::string operation : {"read", "alter"})
+    live.acl_mirrors.push_back(
+        {operation,
+         cluster_from("acls: [{principal: a, topic: t, allow: " + operation + "}]").acls});
+  REQUIRE(planned_text(live, "acls: []", true) == "- acl allow User:a write on topic t\nwarning");
+  REQUIRE(planned_text(live, "acls: [{principal: a, allow: [read, alter], topic: t}]", true) ==
+          "- acl allow User:a write on topic t\n");
+}
+
 TEST_CASE("apply: ACLs depend on mirrors, the cluster's version, its limit and its authorizer") {
   LiveCluster live = cluster_from(kPlannedCluster);
-  live.acl_mirror = "old";
+  live.acl_mirrors = {{"old"}};
   REQUIRE(planned_text(live, "acls: []", true) ==
           "- acl allow User:a describe on cluster kafka-cluster\nwarning");
   const std::string added = "acls: [{principal: a, allow: all, topic: t, host: 10.0.0.0/8}]";
