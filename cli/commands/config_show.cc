@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "base/settings/settings.h"
+#include "base/settings/source_name.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
 #include "cli/commands/node_choice.h"
@@ -11,29 +11,12 @@
 namespace millrace::cli {
 namespace {
 
-std::string source_name(std::int8_t source) {
-  switch (static_cast<SettingSource>(source)) {
-    case SettingSource::kTopic:
-      return "topic";
-    case SettingSource::kGroup:
-      return "group";
-    case SettingSource::kDynamicBroker:
-      return "node";
-    case SettingSource::kDynamicCluster:
-      return "cluster";
-    case SettingSource::kFile:
-      return "file";
-    default:
-      return "default";
-  }
-}
-
 /// Nodes with the same value and source share one item.
 void add_setting(const DescribedConfig& config, std::optional<NodeId> node,
                  std::vector<Json>& items) {
   Json value = config.value ? Json(*config.value) : Json();
   if (config.is_sensitive) value = "(hidden)";
-  const auto source = source_name(config.config_source);
+  const std::string source = name_of_source(static_cast<SettingSource>(config.config_source));
   auto item = std::find_if(items.begin(), items.end(), [&](const Json& each) {
     return each["value"] == value && each["source"] == source;
   });

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/settings/source_name.h"
 #include "broker/handler_support/config_rows.h"
 #include "broker/topic_traits.h"
 #include "controller/metadata/effective_settings.h"
@@ -31,21 +32,6 @@ Json replicas_json(const controller::Partition& partition, const TopicPartitionI
          {"corruption", json_of(text_if_any(replica.corruption))}});
   }
   return replicas;
-}
-
-const char* name_of_source(SettingSource source) {
-  switch (source) {
-    case SettingSource::kTopic:
-      return "topic";
-    case SettingSource::kDynamicBroker:
-      return "node";
-    case SettingSource::kDynamicCluster:
-      return "cluster";
-    case SettingSource::kFile:
-      return "file";
-    default:
-      return "default";
-  }
 }
 
 /// The values that DescribeConfigs returns on this node.
