@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "inspect/formats/json_output.h"
+#include "inspect/required_words.h"
 #include "inspect/substring.h"
 
 namespace millrace::inspect {
@@ -55,6 +56,7 @@ Result<RecordFilter> RecordFilter::create(Options options) {
   if (options.pattern) {
     ASSIGN_OR_RETURN(filter.expression_, compile_pattern(*options.pattern));
     filter.literal_ = literal_prefix(*options.pattern);
+    if (filter.literal_ != *options.pattern) filter.words_ = required_words(*options.pattern);
   }
   return filter;
 }
@@ -90,11 +92,19 @@ bool RecordFilter::matches(const kafka::RecordView& record) const {
 
 bool RecordFilter::may_match(ByteView batch_body) const {
   const std::string_view body = as_text(batch_body);
-  return (!key_ || has_substring(body, *key_)) && has_substring(body, literal_);
+  return (!key_ || has_substring(body, *key_)) && has_required_text(body);
+}
+
+bool RecordFilter::has_required_text(std::string_view text) const {
+  const auto is_in_text = [&](const std::string& word) {
+    return has_substring_ignoring_case(text, word);
+  };
+  return has_substring(text, literal_) &&
+         (words_.empty() || std::ranges::any_of(words_, is_in_text));
 }
 
 bool RecordFilter::is_found_in(std::optional<std::string_view> text) const {
-  return text && has_substring(*text, literal_) &&
+  return text && has_required_text(*text) &&
          expression_->Match({text->data(), text->size()}, 0, text->size(), RE2::UNANCHORED, nullptr,
                             0);
 }

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "inspect/record.h"
@@ -47,12 +48,14 @@ class RecordFilter {
   [[nodiscard]] bool may_match(ByteView batch_body) const;
 
  private:
+  [[nodiscard]] bool has_required_text(std::string_view text) const;
   [[nodiscard]] bool is_found_in(std::optional<std::string_view> text) const;
 
   std::optional<std::string> key_;
   std::string key_as_json_;
   std::shared_ptr<const re2::RE2> expression_;
-  std::string literal_;  // a text that every match of the pattern contains
+  std::string literal_;             // a text that every match of the pattern contains
+  std::vector<std::string> words_;  // see required_words()
 };
 
 }  // namespace millrace::inspect

@@ -79,6 +79,7 @@ LIBRARIES = {
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
     r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc", "inspect/record_filter.cc",
+                "inspect/required_words.cc", "tests/unit/inspect",
                 "tests/fuzz"],
     r"cjose/.*": ["security/oauth", "tests"],
     r"curl/.*": ["security/web", "tests"],

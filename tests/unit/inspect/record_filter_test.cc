@@ -1,5 +1,9 @@
 #include "inspect/record_filter.h"
 
+#include <re2/re2.h>
+
+#include "base/random.h"
+#include "inspect/required_words.h"
 #include "proto/kafka/records/batch_builder.h"
 #include "tests/unit/inspect/fixtures.h"
 
@@ -61,6 +65,45 @@ TEST_CASE("a malformed, long or complex pattern is refused") {
   for (const auto& pattern :
        {"("s, "\xff"s, std::string(kPatternBytesMax + 1, 'a'), ".{1000}"s, "\\pL{1000}"s})
     REQUIRE_ERROR(RecordFilter::create({{}, pattern}), ErrorCode::kInvalidArgument);
+}
+
+TEST_CASE("a batch without any required word is skipped") {
+  const auto may_match = [](const char* pattern, const std::string& text) {
+    return RecordFilter::create({{}, pattern})->may_match(as_bytes(text + repeated(".", 100)));
+  };
+  for (const char* pattern : {"(?i)refund(ed)? \\d+", "REFUND|cancel", "\\w+FUND"}) {
+    REQUIRE(may_match(pattern, "a REFUND 7"));
+    REQUIRE_FALSE(may_match(pattern, "a REFUSAL 7"));
+  }
+  REQUIRE(required_words("aa|bb|cc|dd|ee|ff|gg|hh").size() == kRequiredWordsMax);
+  REQUIRE(required_words("aa|bb|cc|dd|ee|ff|gg|hh|ii").empty());
+}
+
+TEST_CASE("a filter finds the same records as RE2 alone") {
+  const std::vector<std::string> texts{"ab",     "AB",     "c",      "k", "\u212a", "S",
+                                       "\u017f", "\u00c9", "\u00e9", "i", "\u0130", "@1"};
+  const std::vector<std::string> operators{"|", "?",    "*",     "+",   "(",     ")",   "(?i)",
+                                           ".", "[ac]", "{0,2}", "\\b", "(|ab)", "\\C", "$"};
+  Random random(1);
+  const auto draw = [&](bool has_operators) {
+    std::string result;
+    for (auto count = random.between(1, 7); count > 0; --count) {
+      const auto& parts = has_operators && random.chance(2, 5) ? operators : texts;
+      result += parts[random.below(parts.size())];
+    }
+    return result;
+  };
+  for (int round = 0; round < 3000; ++round) {
+    const std::string pattern = (random.chance(1, 2) ? "(?i)" : "") + draw(true);
+    const RE2 expression(pattern, RE2::Quiet);
+    if (!expression.ok()) continue;
+    const auto filter = RecordFilter::create({{}, pattern}).value();
+    for (int i = 0; i < 100; ++i) {
+      const std::string value = draw(false) + std::string(random.below(60), '-') + draw(false);
+      if (filter.matches(Record{.value = value}) != RE2::PartialMatch(value, expression))
+        FAIL(pattern << " in " << value);
+    }
+  }
 }
 
 }  // namespace millrace::inspect
