@@ -15,6 +15,7 @@ namespace {
 constexpr std::int64_t kSliceOffsetsMax = 16'384;
 constexpr std::size_t kDecodedAheadRecordsMax = 256;
 constexpr std::size_t kBytesBetweenTimeChecks = 64 << 10;
+constexpr std::size_t kReusedBufferBytesMax = 1 << 20;
 /// A pattern cannot be interrupted within one text, so a complex one gets less of a large record.
 constexpr std::size_t kPatternStepsMax = 64 << 20;
 /// A window that was slow to read is still searched for this long.
@@ -132,6 +133,7 @@ class LeaderScan {
   RecordPage<RecordCopy> page_;
   ScanResponse response_;
   std::vector<ScanPosition> finished_;
+  std::vector<std::uint8_t> decompressed_;
   std::vector<ListedRecord> listed_;       // in the order of the scan
   std::vector<RecordCopy> decoded_ahead_;  // the next one last
   MonotonicTime window_deadline_;
@@ -213,6 +215,8 @@ bool LeaderScan::scan_window(ScannedPartition& partition, MonotonicTime deadline
   window_deadline_ = std::max(deadline, context_.clock.now() + kWindowTimeMin);
   for (const kafka::BatchView& batch : window->batches) {
     const Result<bool> goes_on = scan_batch(partition, batch);
+    if (decompressed_.capacity() > kReusedBufferBytesMax)
+      decompressed_ = std::vector<std::uint8_t>();
     if (goes_on && !*goes_on) return false;
     if (!goes_on) {
       note(partition, fmt::format("the batch at offsets {} to {} cannot be shown: {}",
@@ -231,11 +235,10 @@ Result<bool> LeaderScan::scan_batch(ScannedPartition& partition, const kafka::Ba
   if (is_backward_ && header.max_timestamp != kNoTimestamp &&
       !page_.admits(advance_rank(partition, header.max_timestamp, header.last_offset())))
     return false;
-  std::vector<std::uint8_t> storage;
-  ASSIGN_OR_RETURN(
-      const ByteView body,
-      kafka::batch_body(header, batch.bytes, context_.limits.decompressed_batch_bytes, storage));
-  const MemoryCharge memory(context_.memory, storage.size());
+  ASSIGN_OR_RETURN(const ByteView body,
+                   kafka::batch_body(header, batch.bytes, context_.limits.decompressed_batch_bytes,
+                                     decompressed_));
+  const MemoryCharge memory(context_.memory, decompressed_.capacity());
   unchecked_bytes_ += body.size();
   if (!searches_decoded_ && !filter_.may_match(body)) {
     if (!is_backward_) advance_rank(partition, header.max_timestamp, header.last_offset());

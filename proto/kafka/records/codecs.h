@@ -17,8 +17,8 @@ using Bytes = std::vector<std::uint8_t>;
 /// holds all of them; with one it holds what the consumer has not taken.
 class BoundedOutput {
  public:
-  explicit BoundedOutput(std::size_t limit_bytes, UnpackedConsumer consumer = nullptr)
-      : limit_(limit_bytes), consumer_(std::move(consumer)) {}
+  /// The output overwrites `buffer`.
+  BoundedOutput(std::size_t limit_bytes, UnpackedConsumer consumer, Bytes buffer);
 
   [[nodiscard]] std::size_t limit() const { return limit_; }
   /// Room for at least one byte more. Errors: kRecordListTooLarge, and those of the consumer.
@@ -38,6 +38,10 @@ class BoundedOutput {
   std::size_t used_ = 0;  // of bytes_
   Bytes bytes_;
 };
+
+/// Like decompress(), for a codec other than none. It reuses the memory of `buffer`.
+Result<Bytes> decompress_into(Bytes buffer, Compression codec, ByteView bytes,
+                              std::size_t limit_bytes, UnpackedConsumer consumer = nullptr);
 
 Bytes compress_gzip(ByteView bytes, int level);
 Status decompress_gzip(ByteView bytes, BoundedOutput& output);

@@ -25,6 +25,12 @@ tl::unexpected<Error> damaged(const char* codec) {
               fmt::format("the {} data of a record batch is damaged", codec));
 }
 
+BoundedOutput::BoundedOutput(std::size_t limit_bytes, UnpackedConsumer consumer, Bytes buffer)
+    : limit_(limit_bytes), consumer_(std::move(consumer)), bytes_(std::move(buffer)) {
+  // With room for a whole block, lz4 and zstd need no copy.
+  bytes_.resize(std::min({limit_ + 1, bytes_.capacity(), 2 * bytes_.size()}));
+}
+
 Status BoundedOutput::drain() {
   if (consumed_ + used_ > limit_) return too_large(limit_);
   if (!consumer_ || used_ == 0) return {};
@@ -113,9 +119,14 @@ Result<std::vector<std::uint8_t>> decompress(Compression codec, ByteView bytes,
     if (bytes.size() > limit_bytes) return codecs::too_large(limit_bytes);
     return std::vector<std::uint8_t>(bytes.begin(), bytes.end());
   }
-  codecs::BoundedOutput output(std::min(limit_bytes, decompressed_bytes_max(bytes.size())),
-                               std::move(consumer));
-  RETURN_IF_ERROR(codecs::unpack(codec, bytes, output));
+  return codecs::decompress_into({}, codec, bytes, limit_bytes, std::move(consumer));
+}
+
+Result<codecs::Bytes> codecs::decompress_into(Bytes buffer, Compression codec, ByteView bytes,
+                                              std::size_t limit_bytes, UnpackedConsumer consumer) {
+  BoundedOutput output(std::min(limit_bytes, decompressed_bytes_max(bytes.size())),
+                       std::move(consumer), std::move(buffer));
+  RETURN_IF_ERROR(unpack(codec, bytes, output));
   return output.finish();
 }
 

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "proto/kafka/records/codecs.h"
 #include "proto/kafka/records/compression.h"
 
 namespace millrace::kafka {
@@ -66,7 +67,8 @@ Result<ByteView> batch_body(const BatchHeader& header, ByteView batch, std::size
   const ByteView body = batch.subspan(kBatchHeaderBytes, header.total_bytes() - kBatchHeaderBytes);
   ASSIGN_OR_RETURN(const Compression codec, compression_from_id(header.compression_id()));
   if (codec == Compression::kNone) return body;
-  ASSIGN_OR_RETURN(storage, decompress(codec, body, limit_bytes));
+  ASSIGN_OR_RETURN(storage,
+                   codecs::decompress_into(std::exchange(storage, {}), codec, body, limit_bytes));
   return ByteView(storage);
 }
 
