@@ -2,6 +2,7 @@
 """Measures millrace apply and millrace export against one node. Each topic has three settings and two ACLs."""
 
 import argparse
+import os
 import pathlib
 import sys
 import tempfile
@@ -32,6 +33,8 @@ def main(arguments: list[str]) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--topics", type=int, default=2000)
     topics = parser.parse_args(arguments).topics
+    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it builds
+        return
     figures = Figures()
     with tempfile.TemporaryDirectory(prefix="millrace-bench-") as directory:
         node = harness.Node(directory, {"authorizer.class.name": AUTHORIZER, "super.users": "User:ANONYMOUS"})

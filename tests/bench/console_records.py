@@ -8,6 +8,7 @@ their CPU time to serve the topic to kcat, without TLS. Both are medians of alte
 
 import argparse
 import json
+import os
 import pathlib
 import random
 import statistics
@@ -110,6 +111,8 @@ def main(arguments: list[str]) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--megabytes", type=int, default=500, help="of each topic, before compression")
     options = parser.parse_args(arguments)
+    if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it builds
+        return
     owner = unittest.TestCase()
     try:
         cluster = QuorumCluster(owner, 3)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""./dev bench node|quorum|compare|counts|groups|mirror|share|quotas|conditions|console|stream|micro ...: measures, reports, never judges."""
+"""./dev bench node|quorum|compare|counts|groups|mirror|share|quotas|conditions|console|records|apply|stream|micro ...: measures, reports, never judges."""
 
 import argparse
 import os
@@ -12,7 +12,7 @@ WHAT = ("bench node measures one node, bench quorum the metadata quorum, bench c
         "does so for consumer groups on three nodes, bench mirror sets a mirror beside MirrorMaker 2, bench share measures share groups beside Kafka, "
         "bench quotas measures quotas, throttles and overload, bench conditions the cost of conditional appends, "
         "bench counts counts the bytes, syncs and system calls of three nodes, bench console measures the console's "
-        "first view and refresh, bench stream measures one replication stream, bench micro "
+        "first view and refresh, bench records its search, bench apply times millrace apply, bench stream measures one replication stream, bench micro "
         "measures the hot paths; --help after each says more")
 
 
@@ -58,6 +58,12 @@ def main():
     elif what == "console":
         import console
         console.main(arguments)
+    elif what == "records":
+        import console_records
+        console_records.main(arguments)
+    elif what == "apply":
+        import apply
+        apply.main(arguments)
     elif what == "stream":
         stream(arguments)
     elif what == "micro":
