@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Fetches the client programs that the compatibility tests run, pinned and checked by digest.
 
-    tests/clients/fetch.py [java] [python] [node] [go] [go_newest]      (all without arguments)
+    tests/clients/fetch.py [java] [python] [node] [go] [go_newest] [msk_iam] [aws_java] [aws_python] [aws_go]      (all without arguments)
 
 They go to ${XDG_CACHE_HOME:-~/.cache}/millrace/clients/<digest of the pins>; what is there already
 is used again. Prints one line a client. With CI=true a client that cannot be had is a failure;
@@ -26,11 +26,16 @@ PINS = {
     "go": ["go.mod", "go.sum", "secured_peer.go", "copy_peer/main.go"],
     "go_newest": ["go_newest/go.mod", "go_newest/go.sum", "go_newest/main.go", "go_newest/share_peer/main.go",
                   "go_newest/token_peer/main.go", "go_newest/counter_peer/main.go", "go_newest/stall_peer/main.go"],
+    "msk_iam": ["msk_iam/pom.xml", "msk_iam/jars.sha256"],
+    "aws_java": ["aws_java/pom.xml", "aws_java/jars.sha256"],
+    "aws_python": ["aws_python/requirements.txt"],
+    "aws_go": ["aws_go/go.mod", "aws_go/go.sum", "aws_go/main.go"],
 }
 COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 # By its full name: when nothing can be fetched, Maven then says why, and not that it knows no such plugin.
 MAVEN_PLUGIN = "org.apache.maven.plugins:maven-dependency-plugin:2.8"
-COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm", "go": "go", "go_newest": "go"}
+COMMANDS = {"java": "mvn", "python": "/usr/bin/python3", "node": "npm", "go": "go", "go_newest": "go",
+            "msk_iam": "mvn", "aws_java": "mvn", "aws_python": "/usr/bin/python3", "aws_go": "go"}
 
 
 def cache_root():
@@ -99,6 +104,22 @@ def go_for(module: pathlib.Path, work: pathlib.Path) -> str:
 
 def fetch_go_newest(into: pathlib.Path, pins: pathlib.Path) -> None:
     fetch_go(into, pins / "go_newest", go_for(pins / "go_newest", into))
+
+
+def fetch_msk_iam(into: pathlib.Path, pins: pathlib.Path) -> None:
+    fetch_java(into, pins / "msk_iam")
+
+
+def fetch_aws_java(into: pathlib.Path, pins: pathlib.Path) -> None:
+    fetch_java(into, pins / "aws_java")
+
+
+def fetch_aws_python(into: pathlib.Path, pins: pathlib.Path) -> None:
+    fetch_python(into, pins / "aws_python")
+
+
+def fetch_aws_go(into: pathlib.Path, pins: pathlib.Path) -> None:
+    fetch_go(into, pins / "aws_go", go_for(pins / "aws_go", into))
 
 
 def fetch(client, pins=HERE):
