@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/nearest.h"
+#include "base/settings/issuer_setting.h"
 #include "base/settings/setting_unit.h"
 #include "base/settings/subnet_racks.h"
 #include "base/settings/throttled_replicas.h"
@@ -127,6 +128,7 @@ double to_double(std::string_view name, const std::string& text) {
 const SettingSpec& spec_of(std::string_view name, SettingScope scope) {
   const auto* spec = find_setting(name, scope);
   if (spec == nullptr && scope != SettingScope::kTopic) spec = find_listener_setting(name);
+  if (spec == nullptr && scope != SettingScope::kTopic) spec = find_issuer_setting(name);
   CHECK_MSG(spec != nullptr, std::string(name));
   return *spec;
 }
@@ -212,6 +214,7 @@ Result<std::optional<std::string>> Settings::set(std::string_view name, std::str
                                                  SettingSource source) {
   const auto* spec = find_setting(name, SettingScope::kNode);
   if (spec == nullptr) spec = find_listener_setting(name);
+  if (spec == nullptr) spec = find_issuer_setting(name);
   if (spec == nullptr) {
     const auto* family = find_family(name);
     if (family == nullptr) family = find_prefixed_client_property(name);

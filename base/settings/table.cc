@@ -222,6 +222,9 @@ constexpr SettingSpec kSettings[] = {
   {"sasl.oauthbearer.sub.claim.name", kString, "sub", kNode, kWorks, "The claim with the user's name: the principal is User:NAME."},
   {"sasl.oauthbearer.clock.skew.seconds", kInt, "30", kNode, kWorks, "By how much the identity provider's clock may differ from the node's.", {0, 86400}},
   {"sasl.oauthbearer.jwks.endpoint.ca.location", kString, "", kNode, kWorks, "Millrace's own: a PEM file with the CAs to trust for an https URL of the keys, instead of the system's."},
+  {"sasl.oauthbearer.issuers", kList, "", kNode, kWorks, "Millrace's own: the names of further issuers to trust, at most 64 on a node. Each has its own settings, which begin with sasl.oauthbearer.issuer.NAME. instead of sasl.oauthbearer., and inherits none."},
+  {"sasl.oauthbearer.subject.prefix", kString, "", kNode, kWorks, "Millrace's own: the claim with the user's name has to begin with this. A named issuer needs this setting or the next."},
+  {"sasl.oauthbearer.user.prefix", kString, "", kNode, kWorks, "Millrace's own, and only for a named issuer: this is put in front of the names of its users."},
   {"connections.max.reauth.ms", kLong, "0", kNode, kWorks, "How long an authenticated session lasts; 0: as long as the connection. Clients can reauthenticate on the same connection. With listener.name.NAME.MECHANISM. in front it applies to one mechanism."},
   {"connection.failed.authentication.delay.ms", kInt, "100", kNode, kWorks, "Delay before the response to a failed authentication.", kFromZero},
   // Ours

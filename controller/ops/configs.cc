@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/settings/address_limit.h"
+#include "base/settings/issuer_setting.h"
 #include "base/settings/listener_prefix.h"
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
@@ -47,6 +48,7 @@ std::string changed_list(std::string_view current, std::string_view change, bool
 Result<const SettingSpec*> alterable(bool topic, const std::string& name) {
   const auto* spec = spec_for(topic, name);
   if (spec == nullptr && !topic) spec = find_listener_setting(name);
+  if (spec == nullptr && !topic) spec = find_issuer_setting(name);
   const auto* family = topic || spec != nullptr ? nullptr : find_family(name);
   if (family != nullptr) {
     return fail(ErrorCode::kInvalidConfig,

@@ -443,7 +443,7 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} has no key of the identity provider, and accepts no token on {{ $labels.listener }}"
+          summary: "{{ $labels.instance }} has no key of the identity provider, and accepts no token{{ with $labels.issuer }} of {{ . }}{{ end }} on {{ $labels.listener }}"
           runbook: docs/operations/alerts.md#tokenkeysmissing
 
       - alert: TokenKeysNotRefreshed
@@ -451,5 +451,5 @@ groups:
         for: 30m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} cannot fetch the identity provider's keys for {{ $labels.listener }}"
+          summary: "{{ $labels.instance }} cannot fetch the identity provider's keys for {{ $labels.listener }}{{ with $labels.issuer }}, issuer {{ . }}{{ end }}"
           runbook: docs/operations/alerts.md#tokenkeysnotrefreshed

@@ -41,8 +41,8 @@ Status check_key_file(const ProviderOptions& provider) {
   const auto keys = fetch_keys(provider);
   if (keys && keys->size() > 0) return {};
   return fail(ErrorCode::kInvalidConfig,
-              fmt::format("sasl.oauthbearer.jwks.endpoint.url: {}: {}", provider.keys_url,
-                          keys ? oauth::kNoUsableKey : keys.error().message));
+              fmt::format("{}jwks.endpoint.url: {}: {}", provider.claims.setting_prefix,
+                          provider.keys_url, keys ? oauth::kNoUsableKey : keys.error().message));
 }
 
 }  // namespace
@@ -50,8 +50,9 @@ Status check_key_file(const ProviderOptions& provider) {
 Status check_files(NodeConfig config) {
   for (const auto& each : config.listeners.clients) RETURN_IF_ERROR(check_certificates(each.tls));
   RETURN_IF_ERROR(check_certificates(config.http_tls));
-  for (const auto& [listener, provider] : config.identity_providers)
-    RETURN_IF_ERROR(check_key_file(provider));
+  for (const auto& [listener, providers] : config.identity_providers) {
+    for (const auto& provider : providers) RETURN_IF_ERROR(check_key_file(provider));
+  }
   const auto files = storage::make_posix_file_system();
   config.data_directory = storage::configured_directory(*files, config.data_directory);
   if (recorded_cluster_id(config))

@@ -121,20 +121,14 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
   replication_ = make_replication();
   connect_shards();
   listener_ = make_listener();
-  for (const auto& [listener, provider] : around_.config.identity_providers)
-    identity_providers_.try_emplace(listener, listener, provider, around_.clock);
+  issuers_.start(around_.config.identity_providers, around_.clock);
   // Readers are served on, so the node stays ready.
   around_.readiness.set_warning(kDisk, [this]() -> std::optional<std::string> {
     if (!is_disk_full()) return std::nullopt;
     return "no space left: records are refused until space is freed, reads continue";
   });
-  around_.readiness.set_warning(kIdentityProvider, [this]() -> std::optional<std::string> {
-    for (const auto& [listener, provider] : identity_providers_) {
-      if (provider.stats().keys == 0)
-        return "listener " + listener + " has no keys to check tokens with; the log has the cause";
-    }
-    return std::nullopt;
-  });
+  around_.readiness.set_warning(kIdentityProvider,
+                                [this] { return issuers_.describe_missing_keys(); });
 }
 
 ClientService::~ClientService() {
@@ -217,7 +211,7 @@ void ClientService::connect_shards() {
              },
          .validate_token =
              [this](const std::string& listener, std::string token, IdentityProvider::Done done) {
-               identity_providers_.at(listener).validate(std::move(token), std::move(done));
+               issuers_.validate(listener, std::move(token), std::move(done));
              },
          .bucket = bucket_ ? &bucket_->client() : nullptr},
         all);
@@ -396,7 +390,7 @@ NodePages::Service ClientService::parts() const {
                            &is_directory_offline_,
                            replication_.get(),
                            &read_throttle_,
-                           &identity_providers_,
+                           &issuers_,
                            &zone_traffic_};
   for (const auto& each : shards_) parts.shards.push_back(each.get());
   return parts;
@@ -413,7 +407,7 @@ void ClientService::close() {
   listener_->close_all();
   if (!wait_for_followers())
     log_warn("other nodes may lack records that were acknowledged with acks=1", {});
-  for (auto& [listener, provider] : identity_providers_) provider.stop();
+  issuers_.stop();
   replication_->stop();
   compaction_.stop();
   for (const auto& each : shards_) {

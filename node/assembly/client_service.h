@@ -15,6 +15,7 @@
 #include "node/groups/group_store_thread.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/memory/block_pool.h"
+#include "node/oauth/trusted_issuers.h"
 #include "node/partitions/directory_host.h"
 #include "node/replication/replication_host.h"
 #include "node/s3/bucket.h"
@@ -109,8 +110,8 @@ class ClientService {
   ZoneTrafficMeter zone_traffic_;
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
-  IdentityProviders identity_providers_;  // their threads post to the shards
-  std::optional<Bucket> bucket_;          // and so does this one
+  TrustedIssuers issuers_;        // their threads post to the shards
+  std::optional<Bucket> bucket_;  // and so does this one
   CompactionThread compaction_;
   GroupStoreThread group_store_;
   std::unique_ptr<ReplicationHost> replication_;

@@ -210,8 +210,7 @@ void NodePages::add_node(NodeSample& sample) {
     const ClientQuotas& quotas = service_.listener->client_quotas();
     sample.clients = quotas.top_clients(kClientsInMetricsMax, sample.now.mono);
     sample.throttled_seconds = quotas.throttled_seconds();
-    for (const auto& [listener, provider] : *service_.identity_providers)
-      sample.identity_providers.push_back(provider.stats());
+    sample.identity_providers = service_.issuers->stats();
   }
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();

@@ -15,6 +15,7 @@
 #include "node/http/router.h"
 #include "node/kafka_listener/kafka_listener.h"
 #include "node/metrics/load_meter.h"
+#include "node/oauth/trusted_issuers.h"
 #include "node/partitions/directory_host.h"
 #include "node/replication/replication_host.h"
 #include "node/shard/shard_host.h"
@@ -51,7 +52,7 @@ class NodePages {
     const std::atomic<bool>* is_directory_offline = nullptr;
     const ReplicationHost* replication = nullptr;
     const ReadThrottle* read_throttle = nullptr;
-    const IdentityProviders* identity_providers = nullptr;
+    const TrustedIssuers* issuers = nullptr;
     const ZoneTrafficMeter* zone_traffic = nullptr;
   };
 

@@ -13,6 +13,7 @@
 #include "node/config/bucket_settings.h"
 #include "node/config/memory_settings.h"
 #include "node/config/problems.h"
+#include "node/config/provider_settings.h"
 #include "node/config/registry_settings.h"
 #include "node/config/sasl_settings.h"
 #include "node/config/security_names.h"

@@ -9,7 +9,6 @@
 
 #include "base/settings/jaas.h"
 #include "node/config/listener_settings.h"
-#include "security/web/fetch_url.h"
 
 namespace millrace::node {
 namespace {
@@ -40,15 +39,6 @@ Result<std::vector<broker::SaslMechanism>> mechanisms_of(const Settings& setting
           setting, listener.name));
 }
 
-/// Returns the name of the setting that applies to a mechanism: Kafka's per-mechanism name, or else
-/// the listener's.
-std::string mechanism_setting_name(const Settings& settings, std::string_view listener,
-                                   broker::SaslMechanism mechanism, std::string_view key) {
-  auto own = absl::AsciiStrToLower(
-      fmt::format("listener.name.{}.{}.{}", listener, name_of(mechanism), key));
-  return settings.is_set(own) ? own : listener_setting_name(settings, listener, key);
-}
-
 Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
                                               const ListenerSpec& listener) {
   broker::SaslListener sasl;
@@ -70,55 +60,6 @@ Result<broker::SaslListener> sasl_listener_of(const Settings& settings,
       sasl.session_lifetimes[mechanism] = std::chrono::milliseconds(ms);
   }
   return sasl;
-}
-
-Result<ProviderOptions> provider_of(const Settings& settings, const std::string& listener) {
-  const auto name = [&](std::string_view key) {
-    return mechanism_setting_name(settings, listener, broker::SaslMechanism::kOauthBearer,
-                                  fmt::format("sasl.oauthbearer.{}", key));
-  };
-  for (const char* key : {"jwks.endpoint.url", "expected.issuer", "sub.claim.name"}) {
-    if (!settings.text(name(key)).empty()) continue;
-    return fail(ErrorCode::kInvalidConfig,
-                fmt::format("{}: listener {} has OAUTHBEARER, and cannot check tokens without this "
-                            "setting; set it, or remove OAUTHBEARER from sasl.enabled.mechanisms",
-                            name(key), listener));
-  }
-  const std::string validator = settings.text(name("jwt.validator.class"));
-  constexpr std::string_view kPackage = "org.apache.kafka.common.security.oauthbearer.";
-  if (!validator.empty() && validator != fmt::format("{}DefaultJwtValidator", kPackage) &&
-      validator != fmt::format("{}BrokerJwtValidator", kPackage)) {
-    return fail(
-        ErrorCode::kInvalidConfig,
-        fmt::format("{}: Java code cannot run here, and tokens would be accepted without its "
-                    "checks; remove it",
-                    name("jwt.validator.class")));
-  }
-  const auto duration = [&](std::string_view key) {
-    return std::chrono::milliseconds(settings.get_long(name(key)));
-  };
-  ProviderOptions options{
-      settings.text(name("jwks.endpoint.url")),
-      settings.text(name("jwks.endpoint.ca.location")),
-      duration("jwks.endpoint.refresh.ms"),
-      duration("jwks.endpoint.retry.backoff.ms"),
-      duration("jwks.endpoint.retry.backoff.max.ms"),
-      {settings.text(name("expected.issuer")), settings.get_list(name("expected.audience")),
-       settings.text(name("sub.claim.name")),
-       std::chrono::seconds(settings.get_long(name("clock.skew.seconds"))),
-       settings.get_bool(name("allow.unverified.audience"))}};
-  if (settings.text(name("expected.audience")).empty() &&
-      !settings.get_bool(name("allow.unverified.audience"))) {
-    return fail(
-        ErrorCode::kInvalidConfig,
-        fmt::format("{}: listener {} has OAUTHBEARER, and cannot check tokens without this "
-                    "setting; set it, or set sasl.oauthbearer.allow.unverified.audience=true if "
-                    "the provider's tokens have no audience",
-                    name("expected.audience"), listener));
-  }
-  if (const auto scheme = web::scheme_of(options.keys_url); !scheme)
-    return fail_in(name("jwks.endpoint.url"), scheme.error());
-  return options;
 }
 
 }  // namespace
@@ -154,25 +95,11 @@ Result<broker::SaslConfig> sasl_config_of(const Settings& settings,
   return config;
 }
 
-Result<ProvidersByListener> providers_of(const Settings& settings, const broker::SaslConfig& sasl) {
-  ProvidersByListener providers;
-  for (const auto& [name, listener] : sasl.listeners) {
-    if (std::ranges::count(listener.mechanisms, broker::SaslMechanism::kOauthBearer) == 0) continue;
-    ASSIGN_OR_RETURN(providers[name], provider_of(settings, name));
-  }
-  return providers;
-}
-
-std::vector<std::string> provider_warnings(const ProvidersByListener& providers) {
-  std::vector<std::string> warnings;
-  for (const auto& [listener, options] : providers) {
-    if (web::scheme_of(options.keys_url) != web::UrlScheme::kHttp) continue;
-    warnings.push_back(fmt::format(
-        "listener {} fetches the identity provider's keys without TLS: anyone who can change that "
-        "traffic can authenticate as any user; use https in sasl.oauthbearer.jwks.endpoint.url",
-        listener));
-  }
-  return warnings;
+std::string mechanism_setting_name(const Settings& settings, std::string_view listener,
+                                   broker::SaslMechanism mechanism, std::string_view key) {
+  auto own = absl::AsciiStrToLower(
+      fmt::format("listener.name.{}.{}.{}", listener, name_of(mechanism), key));
+  return settings.is_set(own) ? own : listener_setting_name(settings, listener, key);
 }
 
 std::vector<std::string> sasl_warnings(const broker::SaslConfig& config,

@@ -8,7 +8,6 @@
 #include "base/settings/settings.h"
 #include "broker/sasl/sasl_config.h"
 #include "node/config/listeners.h"
-#include "node/oauth/provider_options.h"
 
 namespace millrace::node {
 
@@ -17,12 +16,10 @@ namespace millrace::node {
 Result<broker::SaslConfig> sasl_config_of(const Settings& settings,
                                           const std::vector<ListenerSpec>& listeners);
 
-/// Returns the identity provider of each listener that has OAUTHBEARER. Errors: kInvalidConfig with
-/// a sentence that begins with the setting; the URL, the issuer and the audience are required.
-Result<ProvidersByListener> providers_of(const Settings& settings, const broker::SaslConfig& sasl);
-
-/// Returns a warning for each provider whose keys are fetched without TLS.
-std::vector<std::string> provider_warnings(const ProvidersByListener& providers);
+/// Returns the name of the setting that applies to a mechanism: Kafka's per-mechanism name, or else
+/// the listener's.
+std::string mechanism_setting_name(const Settings& settings, std::string_view listener,
+                                   broker::SaslMechanism mechanism, std::string_view key);
 
 /// Returns a warning for each listener that uses SASL without TLS.
 std::vector<std::string> sasl_warnings(const broker::SaslConfig& config,

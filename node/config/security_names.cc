@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/settings/issuer_setting.h"
 #include "base/settings/listener_prefix.h"
 #include "base/settings/settings.h"
 
@@ -69,6 +70,20 @@ std::optional<std::string> why_limit_is_never_read(const Property& property,
                      property.key);
 }
 
+std::optional<std::string> why_issuer_is_never_read(const Property& property,
+                                                    const ProvidersByListener& providers) {
+  for (const auto& [listener, issuers] : providers) {
+    for (const ProviderOptions& each : issuers) {
+      if (!each.name.empty() && property.key.starts_with(each.claims.setting_prefix))
+        return std::nullopt;
+    }
+  }
+  return fmt::format(
+      "{}: {} has no effect: no listener with OAUTHBEARER has that name in "
+      "sasl.oauthbearer.issuers",
+      property.source, property.key);
+}
+
 }  // namespace
 
 bool is_security_setting(std::string_view name) {
@@ -80,6 +95,13 @@ bool is_security_setting(std::string_view name) {
 Status check_security_name(const Property& property, const ListenerMap& listeners) {
   if (!is_security_setting(property.key)) return {};
   ASSIGN_OR_RETURN(const auto name, without_listener(property.key, listeners));
+  if (name.starts_with(kIssuerSettingPrefix) && find_issuer_setting(property.key) == nullptr) {
+    return fail(
+        ErrorCode::kInvalidConfig,
+        fmt::format("{} is not a setting of an issuer; write {}NAME.KEY without a listener in "
+                    "front, where NAME consists of a-z, 0-9, - and _, and KEY is one of {}",
+                    property.key, kIssuerSettingPrefix, fmt::join(kIssuerKeys, ", ")));
+  }
   if (!is_kafka_setting(name)) return fail(unknown_setting(name, SettingScope::kNode));
   const bool names_class = name == kPrincipalBuilder || name == "ssl.engine.factory.class";
   const bool is_default =
@@ -122,10 +144,17 @@ std::optional<std::string> why_never_read(const Property& property, const Listen
 
 std::optional<std::string> why_no_provider_reads(const Property& property,
                                                  const ProvidersByListener& providers) {
+  if (find_issuer_setting(property.key) != nullptr)
+    return why_issuer_is_never_read(property, providers);
   const SettingSpec* spec = find_setting(property.key, SettingScope::kNode);
   if (spec == nullptr) spec = find_listener_setting(property.key);
   if (spec == nullptr || !is_token_setting(*spec) || property.value.empty()) return std::nullopt;
-  for (const auto& [listener, provider] : providers) {
+  const bool is_of_default_issuer =
+      spec->name != "sasl.oauthbearer.issuers" && !spec->name.ends_with(".class");
+  for (const auto& [listener, issuers] : providers) {
+    if (is_of_default_issuer &&
+        std::ranges::none_of(issuers, [](const auto& each) { return each.name.empty(); }))
+      continue;
     const std::string own = listener_prefix(listener);
     for (const std::string& prefix : {std::string(), own, own + "oauthbearer."}) {
       if (property.key == prefix + std::string(spec->name)) return std::nullopt;

@@ -39,12 +39,19 @@ void add_client_metrics(MetricsText& text, const NodeSample& sample) {
                  number(count), {{"limit", limit}});
   }
   for (const IdentityProvider::Stats& provider : sample.identity_providers) {
-    text.gauge("millrace_oauth_keys",
-               "Keys of the identity provider that the node has. With 0 it refuses every token.",
-               number(provider.keys), {{"listener", provider.listener}});
-    text.counter("millrace_oauth_key_fetch_failures_total",
-                 "Failed attempts to fetch the identity provider's keys.",
-                 number(provider.failed_fetches), {{"listener", provider.listener}});
+    const auto write = [&](MetricsText::Labels labels) {
+      text.gauge("millrace_oauth_keys",
+                 "Keys of the identity provider that the node has. With 0 it refuses every token.",
+                 number(provider.keys), labels);
+      text.counter("millrace_oauth_key_fetch_failures_total",
+                   "Failed attempts to fetch the identity provider's keys.",
+                   number(provider.failed_fetches), labels);
+    };
+    if (provider.issuer.empty()) {
+      write({{"listener", provider.listener}});
+    } else {
+      write({{"listener", provider.listener}, {"issuer", provider.issuer}});
+    }
   }
 }
 

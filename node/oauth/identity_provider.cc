@@ -28,19 +28,24 @@ Result<oauth::KeySet> fetch_keys(const ProviderOptions& options,
 }
 
 IdentityProvider::IdentityProvider(std::string listener, ProviderOptions options,
-                                   const Clock& clock)
+                                   const Clock& clock, std::size_t waiting_bytes_max)
     : listener_(std::move(listener)),
       options_(std::move(options)),
       clock_(clock),
+      waiting_bytes_max_(waiting_bytes_max),
       keys_(std::make_shared<const oauth::KeySet>()),
       thread_([this] { run(); }) {}
 
-void IdentityProvider::stop() {
+void IdentityProvider::request_stop() {
   {
     const MutexLock lock(mutex_);
     is_stopping_ = true;
   }
   changed_.notify_all();
+}
+
+void IdentityProvider::stop() {
+  request_stop();
   if (thread_.joinable()) thread_.join();
 }
 
@@ -59,11 +64,13 @@ void IdentityProvider::validate(std::string token, Done done) {
   Result<oauth::TokenIdentity> checked = check(*keys, token);
   if (has_unknown_key(checked)) {
     std::string key_id = oauth::read_token_header(token).value().key_id;
+    const std::size_t bytes = token.size() + key_id.size();
     const MutexLock lock(mutex_);
-    if (waiting_.size() >= kWaitingTokensMax) {
+    if (waiting_.size() >= kWaitingTokensMax || waiting_bytes_ + bytes > waiting_bytes_max_) {
       checked =
           fail(ErrorCode::kLimitReached, "too many tokens wait for the identity provider's keys");
     } else if (schedule_.request_fetch(key_id, clock_.now())) {
+      waiting_bytes_ += bytes;
       waiting_.push_back({std::move(token), std::move(key_id), std::move(done)});
       changed_.notify_all();
       return;
@@ -103,6 +110,7 @@ void IdentityProvider::fetch() {
     if (!fetched) ++failed_fetches_;
     schedule_.on_fetched(fetched.has_value(), clock_.now());
     tokens = std::exchange(waiting_, {});
+    waiting_bytes_ = 0;
     for (std::size_t i = 0; fetched && i < earlier_tokens; ++i) {
       if (!fetched->contains(tokens[i].key_id))
         schedule_.on_key_missing(tokens[i].key_id, clock_.now());
@@ -129,23 +137,27 @@ void IdentityProvider::log_fetch(const Result<oauth::KeySet>& fetched) {
   if (!fetched) std::erase_if(outcome, [](char c) { return c >= '0' && c <= '9'; });
   if (outcome == std::exchange(logged_outcome_, outcome)) return;
   if (fetched && fetched->size() == 0) {
-    log_warn("every token is refused", {{"listener", listener_}, {"reason", oauth::kNoUsableKey}});
+    log_warn("every token is refused", {{"listener", listener_},
+                                        {"issuer", options_.claims.issuer},
+                                        {"reason", oauth::kNoUsableKey}});
   } else if (fetched) {
-    log_info("fetched the identity provider's keys",
-             {{"listener", listener_}, {"keys", fetched->size()}});
+    log_info(
+        "fetched the identity provider's keys",
+        {{"listener", listener_}, {"issuer", options_.claims.issuer}, {"keys", fetched->size()}});
   } else {
     log_warn(
         "cannot fetch the identity provider's keys; the node keeps trying, and meanwhile accepts "
         "only tokens of the keys that it has",
         {{"listener", listener_},
-         {"check", "sasl.oauthbearer.jwks.endpoint.url and .ca.location"},
+         {"issuer", options_.claims.issuer},
+         {"check", options_.claims.setting_prefix + "jwks.endpoint.url and .ca.location"},
          {"reason", fetched.error().message}});
   }
 }
 
 IdentityProvider::Stats IdentityProvider::stats() const {
   const MutexLock lock(mutex_);
-  return {listener_, keys_->size(), failed_fetches_};
+  return {listener_, keys_->size(), failed_fetches_, options_.name};
 }
 
 }  // namespace millrace::node

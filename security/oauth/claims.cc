@@ -1,10 +1,12 @@
 #include "security/oauth/claims.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/escaping.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "security/oauth/key_set.h"
 #include "security/web/json_text.h"
 
 namespace millrace::oauth {
@@ -23,8 +25,8 @@ tl::unexpected<Error> refuse_claims(std::string reason) {
 
 Status check_issuer_and_audience(const nlohmann::json& claims, const ClaimRules& rules) {
   if (const std::string issuer = web::string_member(claims, "iss"); issuer != rules.issuer) {
-    return refuse_claims(fmt::format(
-        "the token's issuer '{}' is not sasl.oauthbearer.expected.issuer", web::printable(issuer)));
+    return refuse_claims(fmt::format("the token's issuer '{}' is not {}expected.issuer",
+                                     web::printable(issuer), rules.setting_prefix));
   }
   if (rules.waives_audience && rules.audiences.empty()) return {};
   const auto is_expected = [&](const nlohmann::json& value) {
@@ -35,9 +37,8 @@ Status check_issuer_and_audience(const nlohmann::json& claims, const ClaimRules&
   if (audience->is_array() ? std::any_of(audience->begin(), audience->end(), is_expected)
                            : is_expected(*audience))
     return {};
-  return refuse_claims(
-      fmt::format("the token's audience {} is not in sasl.oauthbearer.expected.audience",
-                  web::printable(audience->dump())));
+  return refuse_claims(fmt::format("the token's audience {} is not in {}expected.audience",
+                                   web::printable(audience->dump()), rules.setting_prefix));
 }
 
 /// Returns the time from now until the moment in a claim.
@@ -59,23 +60,40 @@ Result<Duration> remaining_lifetime(const nlohmann::json& claims, Duration skew,
   }
   ASSIGN_OR_RETURN(const ClaimSeconds until_expiry, time_until(claims, "exp", now));
   if (until_expiry <= -skew)
-    return refuse_claims(fmt::format("the token has expired {:.0f} s ago", -until_expiry.count()));
+    return refuse_claims(fmt::format("the token has expired {:.0f} s ago by the node's clock",
+                                     -until_expiry.count()));
   return std::chrono::duration_cast<Duration>(
       std::clamp(until_expiry, kSessionLifetimeMin, kSessionLifetimeMax));
 }
 
-Result<std::string> user_in(const nlohmann::json& claims, const std::string& claim) {
-  std::string user = web::string_member(claims, claim);
-  if (absl::StripAsciiWhitespace(user).empty()) {
-    return refuse_claims(fmt::format(
-        "the token has no user name in its claim '{}' (sasl.oauthbearer.sub.claim.name)", claim));
+Result<std::string> subject_in(const nlohmann::json& claims, const ClaimRules& rules) {
+  std::string subject = web::string_member(claims, rules.user_claim);
+  if (absl::StripAsciiWhitespace(subject).empty()) {
+    return refuse_claims(
+        fmt::format("the token has no user name in its claim '{}' ({}sub.claim.name)",
+                    rules.user_claim, rules.setting_prefix));
+  }
+  if (subject.starts_with(rules.subject_prefix)) return subject;
+  return refuse_claims(fmt::format("the token's subject '{}' does not begin with {}subject.prefix",
+                                   web::printable(subject), rules.setting_prefix));
+}
+
+Result<std::string> user_in(const nlohmann::json& claims, const ClaimRules& rules) {
+  ASSIGN_OR_RETURN(const std::string subject, subject_in(claims, rules));
+  std::string user = rules.user_prefix + subject;
+  for (const std::string& prefix : rules.reserved_prefixes) {
+    if (!user.starts_with(prefix)) continue;
+    return refuse_claims(
+        fmt::format("the token's user '{}' begins with '{}', which belongs to another issuer in "
+                    "sasl.oauthbearer.issuers",
+                    web::printable(user), prefix));
   }
   const auto is_control = [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
   if (user == "*" || user.size() > kUserNameBytesMax || std::ranges::any_of(user, is_control)) {
     return refuse_claims(fmt::format(
         "the token's claim '{}' is not a valid user name, which has at most {} bytes, no control "
         "characters, and is not *",
-        claim, kUserNameBytesMax));
+        rules.user_claim, kUserNameBytesMax));
   }
   return user;
 }
@@ -88,8 +106,19 @@ Result<TokenIdentity> check_claims(std::string_view payload, const ClaimRules& r
   if (claims.is_null()) return refuse_claims("the token's payload is not a JSON object");
   RETURN_IF_ERROR(check_issuer_and_audience(claims, rules));
   ASSIGN_OR_RETURN(const Duration lifetime, remaining_lifetime(claims, rules.clock_skew, now));
-  ASSIGN_OR_RETURN(std::string user, user_in(claims, rules.user_claim));
+  ASSIGN_OR_RETURN(std::string user, user_in(claims, rules));
   return TokenIdentity{std::move(user), lifetime};
+}
+
+Result<std::string> read_unverified_issuer(std::string_view token) {
+  RETURN_IF_ERROR(read_token_header(token));
+  token.remove_prefix(token.find('.') + 1);
+  const std::string_view encoded = token.substr(0, token.find('.'));
+  std::string payload;
+  const bool is_decoded = absl::WebSafeBase64Unescape({encoded.data(), encoded.size()}, &payload);
+  const nlohmann::json claims = is_decoded ? web::parse_object(payload) : nullptr;
+  if (claims.is_null()) return refuse_claims("the token's payload is not a JSON object");
+  return web::string_member(claims, "iss");
 }
 
 }  // namespace millrace::oauth

@@ -26,7 +26,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::size_t last_dot = kToken.rfind('.');
   for (const std::string& token : {part + kToken.substr(first_dot),
                                    kToken.substr(0, first_dot + 1) + part + kToken.substr(last_dot),
-                                   kToken.substr(0, last_dot + 1) + part})
+                                   kToken.substr(0, last_dot + 1) + part}) {
     CHECK(token == kToken || !kKeys.verify(token));
+    const auto issuer = read_unverified_issuer(token);
+    CHECK(issuer || issuer.error().code == ErrorCode::kPermission);
+  }
   return 0;
 }

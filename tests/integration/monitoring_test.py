@@ -26,12 +26,13 @@ class MonitoringTest(unittest.TestCase):
 
     def setUp(self):
         provider = IdentityProvider(self).start()
+        named_issuer = {"sasl.oauthbearer.issuers": "staff", **IdentityProvider(self, issuer="staff").start().named_settings("staff")}
         self.cluster = QuorumCluster(self, 3)
         for node in [*self.cluster.nodes, self.cluster.add(4), self.cluster.add(5)]:
             store = node.directory / "listener.pem"
             store.write_text("".join(pathlib.Path(f"{self.cluster.tls}/node-{node.number}.{part}").read_text() for part in ("key", "crt")))
             node.settings["listeners"] += f",SASL_SSL://127.0.0.1:{harness.free_ports(1)[0]}"
-            node.settings.update({"ssl.keystore.location": str(store), **provider.node_settings()})
+            node.settings.update({"ssl.keystore.location": str(store), **provider.node_settings(), **named_issuer})
         mirrors.allow_mirrors(self.cluster.nodes, pathlib.Path(self.cluster.directory))
         tiers.add_bucket(self, self.cluster.nodes)
         self.cluster.start()

@@ -2,6 +2,7 @@
 """OAUTHBEARER with an identity provider on loopback: unmodified clients, invalid tokens, and docs/operations/tokens.md."""
 
 import base64
+import concurrent.futures
 import contextlib
 import hashlib
 import hmac
@@ -29,16 +30,17 @@ PAGE = "docs/operations/tokens.md"
 PEER = pathlib.Path(__file__).resolve().parent / "peers" / "token_peer.py"
 
 
-def authenticate(address, token):
-    """Returns the node's reason for refusing the token, or None."""
+def authenticate(address, *tokens):
+    """Presents the tokens in turn on one connection. Returns the node's reason for refusing the last, or None."""
     host, port = address.rsplit(":", 1)
-    message = f"n,,\1auth=Bearer {token}\1\1".encode()
     with socket.create_connection((host, int(port)), timeout=30) as connection, contextlib.suppress(ConnectionError, struct.error):
-        for key, body in ((17, struct.pack(">h", 11) + b"OAUTHBEARER"), (36, struct.pack(">i", len(message)) + message)):
-            request = struct.pack(">hhih", key, 1, key, 0) + body
-            connection.sendall(struct.pack(">i", len(request)) + request)
-            (size,) = struct.unpack(">i", connection.recv(4, socket.MSG_WAITALL))
-            response = connection.recv(size, socket.MSG_WAITALL)
+        for token in tokens:
+            message = f"n,,\1auth=Bearer {token}\1\1".encode()
+            for key, body in ((17, struct.pack(">h", 11) + b"OAUTHBEARER"), (36, struct.pack(">i", len(message)) + message)):
+                request = struct.pack(">hhih", key, 1, key, 0) + body
+                connection.sendall(struct.pack(">i", len(request)) + request)
+                (size,) = struct.unpack(">i", connection.recv(4, socket.MSG_WAITALL))
+                response = connection.recv(size, socket.MSG_WAITALL)
         error, length = struct.unpack_from(">hh", response, 4)
         return response[8:8 + length].decode() if error else None
     return "the connection was closed"
@@ -218,6 +220,75 @@ class TokenTest(unittest.TestCase):
             harness.wait_until(lambda: renew() or metric(node, "millrace_logins_total") >= logins + 5, "further authentications", 60, pause=0.5)
             node.millrace("produce", "t", *login, stdin="late\n")
             self.assertEqual(consumer.communicate(timeout=60)[0], "late\n")
+
+    def start_with_the_manuals_issuers(self, settings):
+        """Returns the node, its default issuer, and the issuers shop and staff. Their different keys have the same id."""
+        manual = dict(line.split("=", 1) for line in blocks(PAGE, ("properties",))[2].splitlines())
+        main, named = IdentityProvider(self).start(), []
+        for name in ("shop", "staff"):
+            provider = IdentityProvider(self, issuer=manual[f"sasl.oauthbearer.issuer.{name}.expected.issuer"])
+            provider.keys, provider.key_id = {main.key_id: provider.keys[provider.key_id]}, main.key_id
+            manual[f"sasl.oauthbearer.issuer.{name}.jwks.endpoint.url"] = f"{provider.url}/keys"
+            named.append(provider.start())
+        return self.make_node(main, {**manual, **settings}).start(), main, *named
+
+    def test_each_issuer_has_its_own_keys_audience_and_users(self):
+        node, main, shop, staff = self.start_with_the_manuals_issuers(
+            {"sasl.oauthbearer.issuer.staff.expected.audience": "", "sasl.oauthbearer.issuer.staff.allow.unverified.audience": "true"})
+        role = "arn:aws:iam::123456789012:role/shop"
+        valid = {"ann": main.token("ann"), role: shop.token(role, aud="millrace"), "staff:ann": staff.token("ann", aud=None), f"staff:{role}": staff.token(role)}
+        for user, token in valid.items():
+            self.assertIsNone(authenticate(node.address, token, token))
+            harness.wait_until(lambda user=user: f"principal=User:{user} " in node.log.read_text(), f"{user} in the log")
+        cases = [
+            ("signature is invalid", staff.token("ann", iss=main.issuer)),
+            ("signature is invalid", main.token("ann", iss=staff.issuer)),
+            ("not in sasl.oauthbearer.issuer.shop.expected.audience", shop.token(role)),
+            ("not in sasl.oauthbearer.expected.audience", main.token("ann", aud="millrace")),
+            ("does not begin with sasl.oauthbearer.issuer.shop.subject.prefix", shop.token("admin", aud="millrace")),
+            ("belongs to another issuer", main.token(role)),
+            ("belongs to another issuer", main.token("staff:ann")),
+            ("issuer 'another account' is not", IdentityProvider(self, issuer="another account").token(role)),
+            ("ahead of the node's clock", staff.token("ann", iat=int(time.time()) + 600)),
+        ]
+        for reason, token in cases:
+            self.assertIn(reason, authenticate(node.address, token))
+            self.assertNotIn(token.split(".")[2], node.log.read_text() + node.metrics())
+        self.assertIn("another user", authenticate(node.address, valid["ann"], valid["staff:ann"]))
+
+    def test_acls_and_quotas_apply_to_the_prefixed_user(self):
+        node, main, _, staff = self.start_with_the_manuals_issuers(
+            {"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:admin"})
+        admin, namesake = self.login_options(main), self.login_options(staff)
+        self.assertNotEqual(node.millrace("topic", "create", "t", *namesake, check=False).returncode, 0)
+        node.millrace("acl", "create", "--allow-principal", "User:staff:admin", "--topic", "t", "--producer", *admin)
+        node.millrace("quota", "set", "producer_byte_rate=10000", "--user", "staff:admin", *admin)
+        node.millrace("topic", "create", "t", *namesake)
+        for login in (admin, namesake):
+            node.millrace("produce", "t", *login, "-X", "compression.type=none", stdin="x" * 130_000 + "\n")
+            self.assertEqual(metric(node, "millrace_quota_throttle_seconds_total") > 0, login is namesake)
+        self.assertIn("is read at start", node.millrace("config", "set", "sasl.oauthbearer.issuer.staff.user.prefix=a:", *admin, check=False).stderr)
+
+    def test_slow_and_unreachable_issuers_affect_no_other(self):
+        providers = {name: IdentityProvider(self, issuer=name) for name in ("slow", "down", "up")}
+        main, slow, up = IdentityProvider(self).start(), providers["slow"].start(), providers["up"].start()
+        slow.is_responding.clear()
+        node = self.make_node(main, {"sasl.oauthbearer.issuers": ",".join(providers)})
+        for name, provider in providers.items():
+            node.settings.update(provider.named_settings(name))
+        node.start()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            waiting = pool.submit(harness.wait_until, lambda: authenticate(node.address, slow.token("ann")) is None, "the slow issuer")
+            self.assertEqual(authenticate(node.address, providers["down"].token("ann")), "the connection was closed")
+            for provider in (main, up):
+                provider.rotate()
+                self.assertIsNone(authenticate(node.address, provider.token("ann")))
+            status, body = node.readyz()
+            self.assertEqual((status, re.findall(r"of issuer (\w+)", body)), (200, ["down", "slow"]))
+            for issuer, keys in (("", 2), (',issuer="up"', 2), (',issuer="slow"', 0)):
+                self.assertIn(f'millrace_oauth_keys{{listener="SASL_PLAINTEXT"{issuer}}} {keys}', node.metrics())
+            slow.is_responding.set()
+            waiting.result()
 
     def test_the_manual(self):
         tls, cluster_id = self.directory / "tls", base64.urlsafe_b64encode(b"m" + uuid.uuid4().bytes[1:]).decode().rstrip("=")

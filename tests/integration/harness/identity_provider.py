@@ -2,6 +2,7 @@
 
 import base64
 import collections
+import contextlib
 import http.server
 import json
 import ssl
@@ -21,7 +22,10 @@ SECRET = "SECRET"  # of every client
 class IdentityProvider:
     """The user of a token is its client id. `certificate` is a PEM file with key and chain, for HTTPS."""
 
-    def __init__(self, test, lifetime=300, certificate=None):
+    def __init__(self, test, lifetime=300, certificate=None, issuer=ISSUER):
+        self.issuer = issuer
+        self.is_responding = threading.Event()  # while it is clear, requests for the keys hang
+        self.is_responding.set()
         self.lifetime = lifetime
         self.certificate = certificate
         self.keys = {}
@@ -44,6 +48,7 @@ class IdentityProvider:
         return self
 
     def stop(self):
+        self.is_responding.set()
         if self.server:
             self.server.shutdown()
             self.server.server_close()
@@ -52,7 +57,12 @@ class IdentityProvider:
     def node_settings(self):
         """Returns the settings with which a node's SASL listeners accept this provider's tokens."""
         return {"sasl.enabled.mechanisms": "OAUTHBEARER", "sasl.oauthbearer.jwks.endpoint.url": f"{self.url}/keys",
-                "sasl.oauthbearer.expected.issuer": ISSUER, "sasl.oauthbearer.expected.audience": AUDIENCE}
+                "sasl.oauthbearer.expected.issuer": self.issuer, "sasl.oauthbearer.expected.audience": AUDIENCE}
+
+    def named_settings(self, name):
+        """Returns the settings of this provider as a named issuer, whose users begin with the name and a colon."""
+        own = {"jwks.endpoint.url": f"{self.url}/keys", "expected.issuer": self.issuer, "expected.audience": AUDIENCE, "user.prefix": f"{name}:"}
+        return {f"sasl.oauthbearer.issuer.{name}.{key}": value for key, value in own.items()}
 
     def rotate(self):
         """Publishes a new key and signs with it from now on. Returns its id."""
@@ -70,7 +80,7 @@ class IdentityProvider:
 
     def claims(self, user, **changes):
         now = int(time.time())
-        return {"iss": ISSUER, "aud": AUDIENCE, "sub": user, "iat": now, "exp": now + self.lifetime, **changes}
+        return {"iss": self.issuer, "aud": AUDIENCE, "sub": user, "iat": now, "exp": now + self.lifetime, **changes}
 
     def token(self, user, **changes):
         key_id = self.key_id
@@ -83,7 +93,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         self.provider.key_requests += 1
-        self.respond(200, self.provider.key_set())
+        self.provider.is_responding.wait()
+        with contextlib.suppress(ConnectionError):  # the node may have given up
+            self.respond(200, self.provider.key_set())
 
     def do_POST(self):
         form = urllib.parse.parse_qs(self.rfile.read(int(self.headers["Content-Length"])).decode())

@@ -1,5 +1,6 @@
 #include "node/config/sasl_settings.h"
 
+#include "node/config/provider_settings.h"
 #include "tests/support/catch.h"
 
 namespace millrace::node {
@@ -75,7 +76,7 @@ TEST_CASE("SASL settings: OAUTHBEARER needs a valid URL, an issuer and an audien
   const auto sasl = sasl_config_of(complete, kListeners).value();
   const auto providers = providers_of(complete, sasl).value();
   REQUIRE(providers.size() == 1);
-  REQUIRE(providers.at("OUTSIDE").claims == oauth::ClaimRules{"provider", {"a", "b"}});
+  REQUIRE(providers.at("OUTSIDE").at(0).claims == oauth::ClaimRules{"provider", {"a", "b"}});
   REQUIRE(provider_warnings(providers).size() == 1);
   const std::pair<const char*, const char*> cases[] = {
       {"jwks.endpoint.url", ""},           {"jwks.endpoint.url", "ldap://provider.test"},

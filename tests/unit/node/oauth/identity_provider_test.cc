@@ -28,7 +28,8 @@ class SteppedClock final : public Clock {
 
 /// A provider whose keys are in a file, which is missing at first.
 struct FileProvider {
-  FileProvider() = default;
+  explicit FileProvider(std::size_t waiting_bytes_max = kWaitingTokenBytesMax)
+      : provider("CLIENTS", options, clock, waiting_bytes_max) {}
   FileProvider(const FileProvider&) = delete;
   FileProvider& operator=(const FileProvider&) = delete;
   ~FileProvider() { std::filesystem::remove(path); }
@@ -50,7 +51,7 @@ struct FileProvider {
       std::filesystem::temp_directory_path() / ("millrace keys " + std::to_string(getpid()));
   const ProviderOptions options{.keys_url = "file:" + path.string(), .claims = {"i", {"a"}}};
   SteppedClock clock;
-  IdentityProvider provider{"CLIENTS", options, clock};
+  IdentityProvider provider;
 };
 
 TEST_CASE(
@@ -84,6 +85,13 @@ TEST_CASE("identity provider: a limited number of tokens wait for the keys") {
     });
   }
   REQUIRE(refused == 2);
+}
+
+TEST_CASE("identity provider: a fetch frees the memory of the waiting tokens") {
+  const SigningKey key = SigningKey::ec("1");
+  FileProvider file(key.sign(kClaims).size() + 1);
+  REQUIRE_CONTAINS(file.validate(key), "cannot fetch");
+  REQUIRE_CONTAINS(file.validate(key), "cannot fetch");
 }
 
 TEST_CASE("identity provider: a key set has a limited size") {

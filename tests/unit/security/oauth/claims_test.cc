@@ -29,6 +29,24 @@ TEST_CASE("claims: a valid token gives its user for its remaining lifetime") {
   REQUIRE(check_changed({{"exp", 1e300}})->lifetime > 24h);
 }
 
+TEST_CASE("claims: prefixes restrict the users of an issuer") {
+  ClaimRules rules{.issuer = "i", .audiences = {"a"}, .reserved_prefixes = {"shop:"}};
+  const auto outcome = [&](const std::string& subject) {
+    const json claims{{"iss", "i"}, {"aud", "a"}, {"sub", subject}, {"iat", 0}, {"exp", 60}};
+    const auto identity = check_claims(claims.dump(), rules, TimestampMs(0));
+    return identity ? identity->user : identity.error().message;
+  };
+  REQUIRE(outcome("shop") == "shop");
+  REQUIRE_CONTAINS(outcome("shop:ann"), "belongs to another issuer");
+  rules.user_prefix = "staff:";
+  REQUIRE(outcome("shop:ann") == "staff:shop:ann");
+  REQUIRE_CONTAINS(outcome(""), "no user name");
+  REQUIRE_CONTAINS(outcome(std::string(kUserNameBytesMax, 'a')), "not a valid user name");
+  rules.subject_prefix = "app/";
+  REQUIRE(outcome("app/a") == "staff:app/a");
+  REQUIRE_CONTAINS(outcome("my-app/a"), "does not begin with");
+}
+
 TEST_CASE("claims: an invalid token is refused with the reason") {
   const std::pair<json, const char*> cases[] = {
       {{{"iss", "provider/"}}, "issuer 'provider/'"},
