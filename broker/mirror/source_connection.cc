@@ -4,10 +4,32 @@
 
 #include <algorithm>
 
+#include "base/version.h"
 #include "broker/mirror/mirror_limits.h"
 #include "proto/kafka/messages/api_versions.h"
 
 namespace millrace::broker {
+
+namespace {
+
+/// Kafka has this version of ApiVersions since 2.0, and MSK Serverless may have no earlier one.
+constexpr std::int16_t kFirstApiVersionsVersion = 2;
+
+/// Returns the version to try next if `body` is the refusal of an ApiVersions request. A refusal is
+/// in version 0, and may list the broker's versions (KIP-511).
+std::optional<std::int16_t> version_after_refusal(kafka::Reader body) {
+  const auto refusal = kafka::ApiVersionsResponse::decode(body, 0);
+  if (!refusal || refusal->error_code != kafka::KafkaError::kUnsupportedVersion)
+    return std::nullopt;
+  for (const auto& api : refusal->api_keys) {
+    if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kApiVersions))
+      return std::clamp<std::int16_t>(api.max_version, 0,
+                                      kafka::api_info(kafka::ApiKey::kApiVersions).max);
+  }
+  return 0;
+}
+
+}  // namespace
 
 void SourceConnection::enqueue(Request request) {
   queue_.push_back(std::move(request));
@@ -18,9 +40,12 @@ void SourceConnection::send_next() {
   if (is_in_flight_ || unsendable_ || queue_.empty()) return;
   correlation_id_ = correlation_id_ % INT32_MAX + 1;
   const auto encode = [this]() -> Result<BytesChain> {
-    version_ = 0;  // of ApiVersions, which every broker has
-    if (offered_.empty())
-      return kafka::encode_request(correlation_id_, kClientId, 0, kafka::ApiVersionsRequest());
+    if (offered_.empty()) {
+      if (!id_) version_ = kFirstApiVersionsVersion;
+      return kafka::encode_request(
+          correlation_id_, kClientId, version_,
+          kafka::ApiVersionsRequest{kClientId, std::string(program_version())});
+    }
     ASSIGN_OR_RETURN(version_, version_for(queue_.front()));
     return queue_.front().encode(correlation_id_, version_);
   };
@@ -79,7 +104,14 @@ Result<kafka::Reader> SourceConnection::open_response(Result<SharedBytes> frame,
 
 Status SourceConnection::learn_versions(Result<SharedBytes> frame) {
   ASSIGN_OR_RETURN(auto reader, open_response(std::move(frame), kafka::ApiKey::kApiVersions));
-  const auto response = kafka::ApiVersionsResponse::decode(reader, 0);
+  if (const auto next = version_after_refusal(reader)) {
+    if (version_ != kFirstApiVersionsVersion || *next == version_)
+      return fail(ErrorCode::kUnsupportedVersion,
+                  name() + " accepts no known version of ApiVersions; check the port");
+    version_ = *next;
+    return {};
+  }
+  const auto response = kafka::ApiVersionsResponse::decode(reader, version_);
   if (!response) return fail(malformed(response.error()));
   for (const auto& api : response->api_keys)
     offered_[api.api_key] = {api.min_version, api.max_version};

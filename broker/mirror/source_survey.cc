@@ -148,8 +148,12 @@ void SourceSurvey::on_settings(const kafka::DescribeConfigsResponse& response, s
 }
 
 void SourceSurvey::on_topics_described() {
-  if (spec_.copies_acls) return request_acls();
-  if (!spec_.groups.empty()) return check_may_list_groups();
+  if (client_.bootstrap().offers(kafka::ApiKey::kDescribeAcls)) {
+    if (spec_.copies_acls) return request_acls();
+    if (!spec_.groups.empty()) return check_may_list_groups();
+  } else if (spec_.copies_acls) {
+    add_problem("ACLs: the source has no DescribeAcls request; leave out --acls");
+  }
   result_ = std::move(contents_);
 }
 

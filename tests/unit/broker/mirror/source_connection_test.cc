@@ -5,6 +5,7 @@
 
 #include "base/settings/settings.h"
 #include "broker/mirror/mirror_limits.h"
+#include "broker/mirror/source_survey.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/metadata.h"
 #include "tests/support/catch.h"
@@ -30,7 +31,7 @@ struct SourceConnectionFixture {
   }
   template <class Response>
   void respond(const kafka::RequestHeader& request, const Response& response) {
-    connection.on_response(SharedBytes::own(
+    context.connections.begin()->second->on_response(SharedBytes::own(
         kafka::encode_response(request.correlation_id, request.request_api_version, response)
             .value()
             .flatten()));
@@ -66,6 +67,45 @@ TEST_CASE("source connection: requests go one at a time, in the highest common v
   REQUIRE(!f.connection.is_unused());
   f.shard.now.mono += kSourceConnectionIdleTime;
   REQUIRE(f.connection.is_unused());
+}
+
+TEST_CASE("source connection: ApiVersions is sent once more, in a version that the broker lists") {
+  const auto [listed, expected] = GENERATE(table<int, int>({{-1, 0}, {1, 1}, {3, 3}}));
+  SourceConnectionFixture f;
+  f.send_metadata_request();
+  kafka::ApiVersionsResponse refusal{kafka::KafkaError::kUnsupportedVersion};
+  if (const auto only = static_cast<std::int16_t>(listed); only >= 0)
+    refusal.api_keys.push_back(
+        {static_cast<std::int16_t>(kafka::ApiKey::kApiVersions), only, only});
+  const auto refuse = [&](int version) {
+    kafka::RequestHeader request = f.take_request();
+    REQUIRE(request.request_api_version == version);
+    request.request_api_version = 0;
+    f.respond(request, refusal);
+  };
+  refuse(2);
+  SECTION("which it accepts") {
+    f.offer_metadata_up_to(12);
+    f.respond(f.take_request(), kafka::MetadataResponse());
+    REQUIRE(f.outcomes.at(0) == "ok");
+  }
+  SECTION("which it refuses too") {
+    refuse(expected);
+    REQUIRE(f.outcomes.at(0).find("no known version of ApiVersions") != std::string::npos);
+  }
+}
+
+TEST_CASE("source connection: a survey needs DescribeAcls only to copy ACLs") {
+  SourceConnectionFixture f;
+  controller::MirrorSpec spec;
+  spec.groups = {".*"};
+  spec.copies_acls = GENERATE(false, true);
+  SourceSurvey survey(f.context, "old", std::nullopt, spec);
+  f.offer_metadata_up_to(12);
+  f.respond(f.take_request(), kafka::MetadataResponse());
+  const std::vector<std::string> problems = survey.result().value().value().problems;
+  REQUIRE(problems.size() == (spec.copies_acls ? 1U : 0U));
+  if (spec.copies_acls) REQUIRE(problems[0].ends_with("leave out --acls"));
 }
 
 TEST_CASE("source connection: an error fails all requests, and the next one connects again") {
