@@ -2,7 +2,7 @@ millrace_library(millrace_cli EXCLUDE main.cc
   DEPS millrace_base millrace_health millrace_kafka millrace_metadata_log millrace_oauth millrace_security
     nlohmann_json::nlohmann_json
   PRIVATE_DEPS CLI11::CLI11 millrace::rdkafka Boost::headers OpenSSL::SSL absl::time millrace::re2 millrace::yaml Threads::Threads
-    millrace_inspect)
+    millrace_aws millrace_inspect)
 
 # main.cc is the process around the library.
 add_executable(millrace main.cc)

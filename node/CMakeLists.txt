@@ -12,7 +12,7 @@ millrace_unity(millrace_node_base)
 # The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
   OWN_GROUPS console console/api console/records
-  EXCLUDE log loops main metadata_log net peer replication s3 tls traffic
+  EXCLUDE aws log loops main metadata_log net peer replication s3 tls traffic
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_inspect millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_s3 millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
@@ -27,6 +27,7 @@ millrace_embed(millrace_node node/console/web_files.h millrace::node::web_files
 add_executable(millraced main/main.cc)
 target_link_libraries(millraced PRIVATE millrace_node fmt::fmt)
 
+add_subdirectory(aws)
 add_subdirectory(metadata_log)
 add_subdirectory(peer)
 add_subdirectory(replication)

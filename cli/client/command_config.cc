@@ -178,12 +178,12 @@ Answer<void> add_stores(const ClientFile& file, Properties& properties) {
 Answer<void> add_credentials(const ClientFile& file, const std::string& name,
                              Properties& properties) {
   constexpr std::array kModules{"", "ScramLoginModule", "PlainLoginModule",
-                                "OAuthBearerLoginModule"};
+                                "OAuthBearerLoginModule", "IAMLoginModule"};
   if (!has_name(kModules, file.login_module)) {
     return problem(usage_problem(
         "sasl.jaas.config",
         name + ": sasl.jaas.config names a login module that this command does not have",
-        "it has ScramLoginModule, PlainLoginModule and OAuthBearerLoginModule"));
+        "it has ScramLoginModule, PlainLoginModule, OAuthBearerLoginModule and IAMLoginModule"));
   }
   add_if_set(properties, "sasl.mechanism", file.mechanism);
   add_if_set(properties, "sasl.username", file.user);
@@ -191,6 +191,12 @@ Answer<void> add_credentials(const ClientFile& file, const std::string& name,
   add_if_set(properties, "sasl.oauthbearer.client.id", file.oauth_client_id);
   add_if_set(properties, "sasl.oauthbearer.client.secret", file.oauth_client_secret);
   add_if_set(properties, "sasl.oauthbearer.scope", file.oauth_scope);
+  if (!file.aws) return {};
+  if (const auto options = parse_aws_options(*file.aws); !options)
+    return problem(usage_problem("--command-config", name + ": " + options.error().message));
+  add_if_set(properties, kAwsTypeProperty, file.aws->type);
+  add_if_set(properties, kAwsConfigProperty, file.aws->config);
+  add_if_set(properties, "sasl.jaas.config", file.aws->jaas);
   return {};
 }
 
@@ -202,6 +208,8 @@ Answer<CommandConfig> parse_command_config(std::string_view text, const std::str
   CommandConfig config;
   for (const Property& other : file->others) {
     CLI_TRY(check_name(other));
+    // They are only among the others if they are for another cloud.
+    if (other.key == kAwsTypeProperty || other.key == kAwsConfigProperty) continue;
     if (!has_name(kSameNames, other.key) && !is_own_name(other.key)) continue;
     if (!other.problem.empty()) return problem(usage_problem(other.key, other.problem));
     add_if_set(config.properties, other.key.c_str(), other.value);

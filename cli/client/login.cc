@@ -31,8 +31,9 @@ Answer<void> log_in_by_scram(ScramClient client, const std::string& node, const 
   return {};
 }
 
-Answer<void> authenticate_by_token(TokenSource& tokens, const SendToken& send) {
-  CLI_LET(token, tokens.token());
+Answer<void> authenticate_by_token(TokenSource& tokens, const std::string& node,
+                                   const SendToken& send) {
+  CLI_LET(token, tokens.token(node));
   CLI_LET(challenge, send(fmt::format("n,,{0}auth=Bearer {1}{0}{0}", '\x01', token.text)));
   // Kafka refuses a token with a challenge, and sends the error after the client's response.
   if (!challenge.empty()) CLI_TRY(send("\x01"));
@@ -42,7 +43,7 @@ Answer<void> authenticate_by_token(TokenSource& tokens, const SendToken& send) {
 }  // namespace
 
 Answer<void> log_in(const SaslOptions& options, const std::string& node, const SendToken& send) {
-  if (options.tokens) return authenticate_by_token(*options.tokens, send);
+  if (options.tokens) return authenticate_by_token(*options.tokens, node, send);
   if (const auto* mechanism = scram_mechanism_named(options.mechanism)) {
     return log_in_by_scram(ScramClient(mechanism->hash, options.user, options.password,
                                        to_base64(random_bytes(kNonceBytes))),

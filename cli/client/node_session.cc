@@ -1,12 +1,15 @@
 #include "cli/client/node_session.h"
 
 #include <algorithm>
+#include <thread>
 
 #include "cli/client/api_versions_request.h"
 #include "cli/client/login.h"
+#include "cli/client/token_source.h"
 #include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/sasl_authenticate.h"
 #include "proto/kafka/messages/sasl_handshake.h"
+#include "security/aws/kafka_token.h"
 
 namespace millrace::cli {
 namespace {
@@ -25,6 +28,32 @@ std::int16_t body_version(ByteView body, std::int16_t asked) {
   return error == kafka::KafkaError::kUnsupportedVersion ? std::int16_t{0} : asked;
 }
 
+/// Version 0 of ApiVersions, unless the broker's refusal of a later one shows that it lacks it.
+std::int16_t fallback_version(const kafka::ApiVersionsResponse& refusal) {
+  for (const auto& api : refusal.api_keys) {
+    if (api.api_key == static_cast<std::int16_t>(kafka::ApiKey::kApiVersions))
+      return std::clamp<std::int16_t>(api.min_version, 0,
+                                      kafka::api_info(kafka::ApiKey::kApiVersions).max);
+  }
+  return 0;
+}
+
+Problem explained_refusal(const SaslOptions& sasl, Problem refusal) {
+  return sasl.tokens ? sasl.tokens->explain_refusal(std::move(refusal)) : refusal;
+}
+
+/// Calls `open` again while MSK refuses it for too many new connections.
+template <class Open>
+auto retry_at_connection_rate(Deadline until, const Open& open) {
+  for (;;) {
+    auto opened = open();
+    if (opened || !aws::is_connection_rate_refusal(opened.error().message)) return opened;
+    std::this_thread::sleep_until(
+        std::min<Deadline>(until, std::chrono::steady_clock::now() + aws::kMskReconnectDelay));
+    if (std::chrono::steady_clock::now() >= until) return opened;
+  }
+}
+
 }  // namespace
 
 Answer<std::unique_ptr<NodeSession>> NodeSession::open(const Endpoint& endpoint,
@@ -32,19 +61,21 @@ Answer<std::unique_ptr<NodeSession>> NodeSession::open(const Endpoint& endpoint,
                                                        const ConnectionSettings& settings,
                                                        std::chrono::milliseconds timeout,
                                                        Deadline until) {
-  auto connection = Connection::open(endpoint, settings.tls, until);
-  if (!connection) return problem(cannot_reach(endpoint, origin, connection.error(), timeout));
-  std::unique_ptr<NodeSession> session(
-      new NodeSession(std::move(*connection), endpoint, settings, timeout));
-  if (auto learned = session->learn_versions(until); !learned) {
-    if (learned.error().kind == Kind::kTimedOut) {
-      return problem(
-          not_answered("asking for API versions", endpoint, learned.error(), timeout, false));
+  return retry_at_connection_rate(until, [&]() -> Answer<std::unique_ptr<NodeSession>> {
+    auto connection = Connection::open(endpoint, settings.tls, until);
+    if (!connection) return problem(cannot_reach(endpoint, origin, connection.error(), timeout));
+    std::unique_ptr<NodeSession> session(
+        new NodeSession(std::move(*connection), endpoint, settings, timeout));
+    if (auto learned = session->learn_versions(until); !learned) {
+      if (learned.error().kind == Kind::kTimedOut) {
+        return problem(
+            not_answered("asking for API versions", endpoint, learned.error(), timeout, false));
+      }
+      return problem(cannot_reach(endpoint, origin, learned.error(), timeout));
     }
-    return problem(cannot_reach(endpoint, origin, learned.error(), timeout));
-  }
-  if (settings.sasl) CLI_TRY(session->authenticate(until));
-  return session;
+    if (settings.sasl) CLI_TRY(session->authenticate(until));
+    return session;
+  });
 }
 
 Answer<void> NodeSession::authenticate(Deadline deadline) {
@@ -64,7 +95,8 @@ Answer<void> NodeSession::agree_on_mechanism(Deadline deadline) {
       false, deadline);
   if (!agreed) return problem(agreed.error());
   if (agreed->error_code == kafka::KafkaError::kNone) return {};
-  return problem(no_login(agreed->error_code, endpoint_, wanted, agreed->mechanisms));
+  return problem(explained_refusal(
+      *settings_.sasl, no_login(agreed->error_code, endpoint_, wanted, agreed->mechanisms)));
 }
 
 Answer<SharedBytes> NodeSession::exchange_token(const std::string& token, Deadline deadline) {
@@ -79,8 +111,9 @@ Answer<SharedBytes> NodeSession::exchange_token(const std::string& token, Deadli
     answered.error().hint = "the node may lack the identity provider's keys; its log says why";
   if (!answered) return problem(std::move(answered).error());
   if (answered->error_code != kafka::KafkaError::kNone) {
-    return problem(login_refused(answered->error_code, endpoint_, settings_.sasl->user,
-                                 answered->error_message.value_or("")));
+    return problem(explained_refusal(
+        *settings_.sasl, login_refused(answered->error_code, endpoint_, settings_.sasl->user,
+                                       answered->error_message.value_or(""))));
   }
   if (answered->session_lifetime_ms > 0) {
     // A little earlier than the node, which hangs up then.
@@ -108,11 +141,13 @@ ConnectionResult<SharedBytes> NodeSession::ask_versions(std::int16_t version, De
 ConnectionResult<void> NodeSession::learn_versions(Deadline deadline) {
   const auto& api = kafka::api_info(kafka::ApiKey::kApiVersions);
   // A broker that does not know our version responds in version 0 and lists at most ApiVersions
-  // itself (KIP-511), and some servers respond in a form of their own. All of them have version 0.
+  // itself (KIP-511), and some servers respond in a form of their own.
   ConnectionError first{Kind::kFrame, "it lists no supported API"};
-  for (const std::int16_t version : {api.max, std::int16_t{0}}) {
+  std::int16_t fallback = 0;
+  for (const bool is_fallback : {false, true}) {
+    const std::int16_t version = is_fallback ? fallback : api.max;
     auto frame = ask_versions(version, deadline);
-    if (!frame) return tl::unexpected<ConnectionError>(version == 0 ? first : frame.error());
+    if (!frame) return tl::unexpected<ConnectionError>(is_fallback ? first : frame.error());
     kafka::Reader reader(*frame);
     const auto header = kafka::decode_response_header(reader, api, version);
     const auto body = frame->view().last(reader.remaining());
@@ -121,7 +156,10 @@ ConnectionResult<void> NodeSession::learn_versions(Deadline deadline) {
       first = {Kind::kFrame, "it did not answer in Kafka's protocol"};
       continue;
     }
-    if (response->error_code == kafka::KafkaError::kUnsupportedVersion) continue;
+    if (response->error_code == kafka::KafkaError::kUnsupportedVersion) {
+      fallback = fallback_version(*response);
+      continue;
+    }
     for (const auto& key : response->api_keys) {
       versions_[key.api_key] = {key.min_version, key.max_version};
     }

@@ -5,8 +5,9 @@
 #include <algorithm>
 #include <array>
 
+#include "cli/client/aws_tokens.h"
+#include "cli/client/provider_tokens.h"
 #include "cli/client/scram_mechanism.h"
-#include "cli/client/token_source.h"
 
 namespace millrace::cli {
 namespace {
@@ -72,12 +73,23 @@ TokenOptions token_options(const Properties& properties) {
   return options;
 }
 
+AwsProperties aws_properties_in(const Properties& properties) {
+  return {mechanism_in(properties), last_value(properties, kAwsTypeProperty),
+          last_value(properties, kAwsConfigProperty), last_value(properties, "sasl.jaas.config")};
+}
+
 Answer<SaslOptions> sasl_options(const Properties& properties) {
+  if (const AwsProperties given = aws_properties_in(properties); given.selects_aws()) {
+    auto options = parse_aws_options(given);
+    if (!options) return problem(usage_problem("-X", options.error().message));
+    // MSK takes the same signature in either mechanism, and librdkafka has only this one.
+    return SaslOptions{"OAUTHBEARER", "", "", std::make_shared<AwsTokens>(*std::move(options))};
+  }
   SaslOptions sasl;
   sasl.mechanism = mechanism_in(properties);
   if (sasl.mechanism == "OAUTHBEARER") {
-    CLI_TRY(TokenSource::check(token_options(properties)));
-    sasl.tokens = std::make_shared<TokenSource>(token_options(properties));
+    CLI_TRY(ProviderTokens::check(token_options(properties)));
+    sasl.tokens = std::make_shared<ProviderTokens>(token_options(properties));
     return sasl;
   }
   sasl.user = last_value(properties, "sasl.username");
@@ -121,7 +133,7 @@ const std::vector<PropertySpec>& client_properties() {
       {"client.id", "text", "the name that nodes see in their logs and quotas"},
       {"security.protocol", "plaintext, ssl, sasl_plaintext or sasl_ssl",
        "how connections are secured"},
-      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN or OAUTHBEARER",
+      {"sasl.mechanism", "SCRAM-SHA-256, SCRAM-SHA-512, PLAIN, OAUTHBEARER or AWS_MSK_IAM",
        "the SASL mechanism"},
       {"sasl.username", "text", "the user to authenticate as"},
       {"sasl.password", "text", "its password; better in the file of --command-config"},
@@ -133,6 +145,9 @@ const std::vector<PropertySpec>& client_properties() {
       {"sasl.oauthbearer.scope", "text", "the scope to request"},
       {"sasl.oauthbearer.header.urlencode", "true or false",
        "whether the client id and its secret are URL-encoded"},
+      {kAwsTypeProperty, "aws_iam", "gets the token from STS, for the AWS role"},
+      {kAwsConfigProperty, "region=REGION,audience=AUDIENCE",
+       "what to request from STS; for MSK only the region"},
       {"https.ca.location", "a PEM file", "certificates to trust for the token endpoint"},
       {"ssl.ca.location", "a PEM file", "certificates to trust instead of the system's"},
       {"ssl.certificate.location", "a PEM file", "the client certificate"},
@@ -160,6 +175,7 @@ bool is_login_of_librdkafka(const Properties& properties) {
   ConnectionSettings settings;
   if (!set_protocol(last_value(properties, "security.protocol"), settings) || !settings.sasl)
     return false;
+  if (aws_properties_in(properties).selects_aws()) return false;
   const auto mechanism = mechanism_in(properties);
   // GSSAPI is librdkafka's default, and takes no user name.
   if (mechanism.empty()) return last_value(properties, "sasl.username").empty();
@@ -169,8 +185,9 @@ bool is_login_of_librdkafka(const Properties& properties) {
 }
 
 bool is_token_property(const std::string& name) {
-  return std::ranges::any_of(kTokenProperties,
-                             [&](const auto& each) { return name == each.first; });
+  return name == kAwsTypeProperty || std::ranges::any_of(kTokenProperties, [&](const auto& each) {
+           return name == each.first;
+         });
 }
 
 bool is_secret_property(const std::string& name) {

@@ -1,50 +1,26 @@
 #pragma once
 
 #include <chrono>
-#include <mutex>
-#include <optional>
 #include <string>
 
 #include "cli/problem.h"
 
 namespace millrace::cli {
 
-struct TokenOptions {
-  std::string url;  // of the identity provider's token endpoint, or of a file with the token
-  std::string client_id;
-  std::string client_secret;
-  std::string scope;
-  std::string ca_file;
-  std::string
-      encodes_credentials{};  // "true": as RFC 6749, 2.3.1 demands; not all providers decode them
-};
-
 struct AccessToken {
   std::string text;  // secret
   std::chrono::system_clock::time_point expires_at;
 };
 
-/// Gets access tokens for OAUTHBEARER: from the identity provider by the client credentials grant
-/// (RFC 6749, 4.4), or from a file that another program renews. Any thread.
+/// Where the command gets its tokens for OAUTHBEARER. Any thread; the calls may block.
 class TokenSource {
  public:
-  explicit TokenSource(TokenOptions options) : options_(std::move(options)) {}
+  virtual ~TokenSource() = default;
 
-  /// Problems: an option is missing or invalid.
-  static Answer<void> check(const TokenOptions& options);
-
-  /// Reads a file each time, and reuses a provider's token for half of its lifetime.
-  Answer<AccessToken> token();
-
- private:
-  [[nodiscard]] Answer<AccessToken> read_file() const;
-  [[nodiscard]] Answer<AccessToken> request_token() const;
-  [[nodiscard]] Problem no_token(const std::string& cause, std::string hint) const;
-
-  const TokenOptions options_;
-  std::mutex mutex_;  // guards all below
-  std::optional<AccessToken> cached_;
-  std::chrono::system_clock::time_point renew_at_;
+  /// `servers` has the address of one or more brokers that the token is for.
+  virtual Answer<AccessToken> token(const std::string& servers) = 0;
+  /// Adds what this source knows about the cause of a broker's refusal.
+  virtual Problem explain_refusal(Problem refusal) { return refusal; }
 };
 
 }  // namespace millrace::cli

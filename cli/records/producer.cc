@@ -155,8 +155,7 @@ Problem Producer::failure(rd_kafka_resp_err_t error) const {
   }
   if (error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT)
     problem.hint = "millrace cluster health says whether too few replicas are in sync to take it";
-  if (const auto refusal = trouble_.login_refusal(); !refusal.empty())
-    problem.hint = rd_authentication_hint(refusal);
+  if (!trouble_.login_refusal().empty()) problem = rd_explain_refusal(trouble_, problem);
   if (error == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE) {
     problem.hint = "the limits are the topic's max.message.bytes and, here, -X message.max.bytes";
   }

@@ -9,6 +9,7 @@
 #include "cli/client/properties.h"
 #include "cli/records/property_names.h"
 #include "proto/kafka/codec/api.h"
+#include "security/aws/kafka_token.h"
 #include "security/system_cas.h"
 #include "security/trust_store.h"
 
@@ -18,9 +19,16 @@ namespace {
 /// A node that is back is found within this. librdkafka's own 10 s are more than many a --timeout.
 constexpr const char* kReconnectMsMax = "1000";
 
+/// Whether a new connection may succeed after this refusal of MSK.
+bool is_temporary_refusal(std::string_view reason) {
+  return aws::is_connection_rate_refusal(reason) ||
+         reason.find("Cannot change principals") != std::string_view::npos ||
+         reason.find("Session too short") != std::string_view::npos;
+}
+
 void on_error(rd_kafka_t*, int error, const char* reason, void* opaque) {
   // The error alone also stands for a connection that was lost during a login.
-  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION &&
+  if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION && !is_temporary_refusal(reason) &&
       std::string_view(reason).find("SASL authentication error") != std::string_view::npos &&
       std::string_view(reason).find("Local: ") == std::string_view::npos)
     static_cast<RdTrouble*>(opaque)->set_login_refusal(reason);
@@ -28,7 +36,8 @@ void on_error(rd_kafka_t*, int error, const char* reason, void* opaque) {
 }
 
 void on_token_needed(rd_kafka_t* handle, const char* /*config*/, void* opaque) {
-  const auto token = static_cast<RdTrouble*>(opaque)->tokens->token();
+  const auto& trouble = *static_cast<const RdTrouble*>(opaque);
+  const auto token = trouble.tokens->token(trouble.bootstrap_servers);
   std::array<char, 512> why{};
   if (!token) {
     rd_kafka_oauthbearer_set_token_failure(handle, token.error().message.c_str());
@@ -46,14 +55,16 @@ void on_token_needed(rd_kafka_t* handle, const char* /*config*/, void* opaque) {
 Answer<void> set_properties(rd_kafka_conf_t* configuration, const Properties& properties,
                             RdTrouble& trouble) {
   const bool has_own_credentials = !is_login_of_librdkafka(properties);
-  for (const auto& [name, value] : properties) {
-    if (!has_own_credentials || !is_token_property(name))
-      CLI_TRY(rd_set(configuration, name, value));
+  if (has_own_credentials) {
+    CLI_LET(settings, connection_settings(properties));
+    if (settings.sasl) trouble.tokens = settings.sasl->tokens;
   }
-  if (!has_own_credentials) return {};
-  CLI_LET(settings, connection_settings(properties));
-  if (!settings.sasl || !settings.sasl->tokens) return {};
-  trouble.tokens = settings.sasl->tokens;
+  for (const auto& [name, value] : properties) {
+    const bool is_own = is_token_property(name) || (trouble.tokens && name.starts_with("sasl."));
+    if (!has_own_credentials || !is_own) CLI_TRY(rd_set(configuration, name, value));
+  }
+  if (!trouble.tokens) return {};
+  CLI_TRY(rd_set(configuration, "sasl.mechanism", "OAUTHBEARER"));
   rd_kafka_conf_set_oauthbearer_token_refresh_cb(configuration, on_token_needed);
   rd_kafka_conf_enable_sasl_queue(configuration, 1);
   return {};
@@ -133,6 +144,17 @@ ExitCode exit_of(rd_kafka_resp_err_t error) {
   }
 }
 
+std::string rd_authentication_hint(const std::string& refusal) {
+  constexpr int kFirstWithRightNonce = 0x02060100;
+  std::string hint = "the user may have been deleted, or have another password";
+  if (rd_kafka_version() >= kFirstWithRightNonce || refusal.find("SCRAM") == std::string::npos)
+    return hint;
+  return fmt::format(
+      "{}. Apache Kafka 4 also refuses the SCRAM messages of this machine's librdkafka {}; it "
+      "needs 2.6.1 or later, as in Debian 13",
+      hint, rd_kafka_version_str());
+}
+
 }  // namespace
 
 void RdTrouble::set(std::string text, bool all_down) {
@@ -189,7 +211,8 @@ Answer<RdConfiguration> rd_configuration(const Globals& globals, RdTrouble& trou
   rd_kafka_conf_set_log_cb(raw, no_log);
   rd_kafka_conf_set_ssl_cert_verify_cb(raw, on_certificate);
   rd_kafka_conf_interceptor_add_on_new(raw, "millrace", on_new, &trouble);
-  CLI_TRY(rd_set(raw, "bootstrap.servers", joined(*endpoints)));
+  trouble.bootstrap_servers = joined(*endpoints);
+  CLI_TRY(rd_set(raw, "bootstrap.servers", trouble.bootstrap_servers));
   CLI_TRY(rd_set(raw, "client.id", "millrace"));
   // librdkafka wants its two limits of this pause to fit together: the user's are left alone.
   const bool has_pause =
@@ -241,15 +264,9 @@ Answer<std::vector<std::int32_t>> rd_partitions(rd_kafka_t* handle, const std::s
   return partitions;
 }
 
-std::string rd_authentication_hint(const std::string& refusal) {
-  constexpr int kFirstWithRightNonce = 0x02060100;
-  std::string hint = "the user may have been deleted, or have another password";
-  if (rd_kafka_version() >= kFirstWithRightNonce || refusal.find("SCRAM") == std::string::npos)
-    return hint;
-  return fmt::format(
-      "{}. Apache Kafka 4 also refuses the SCRAM messages of this machine's librdkafka {}; it "
-      "needs 2.6.1 or later, as in Debian 13",
-      hint, rd_kafka_version_str());
+Problem rd_explain_refusal(const RdTrouble& trouble, Problem problem) {
+  problem.hint = rd_authentication_hint(trouble.login_refusal());
+  return trouble.tokens ? trouble.tokens->explain_refusal(std::move(problem)) : problem;
 }
 
 }  // namespace millrace::cli

@@ -39,6 +39,7 @@ class RdTrouble {
   /// For the callback that renews the access token: librdkafka gives all callbacks this one object.
   /// Set before the handle is opened.
   std::shared_ptr<TokenSource> tokens;
+  std::string bootstrap_servers;
 
  private:
   mutable std::mutex mutex_;  // guards all below
@@ -65,7 +66,7 @@ Problem rd_problem(rd_kafka_resp_err_t error, const std::string& target,
 Answer<std::vector<std::int32_t>> rd_partitions(rd_kafka_t* handle, const std::string& topic,
                                                 std::chrono::milliseconds timeout);
 
-/// Returns the likely causes if a node has refused the authentication of librdkafka.
-std::string rd_authentication_hint(const std::string& refusal);
+/// Sets the hint of `problem` to the likely causes. Requires: `trouble` has a login_refusal().
+Problem rd_explain_refusal(const RdTrouble& trouble, Problem problem);
 
 }  // namespace millrace::cli

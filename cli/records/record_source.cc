@@ -74,9 +74,9 @@ bool is_transient(rd_kafka_resp_err_t error) {
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                              std::chrono::milliseconds timeout) {
   if (const auto refusal = trouble.login_refusal(); !refusal.empty()) {
-    return problem({ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", topic,
-                    fmt::format("reading {} stopped: {}", topic, refusal),
-                    rd_authentication_hint(refusal)});
+    return problem(
+        rd_explain_refusal(trouble, {ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", topic,
+                                     fmt::format("reading {} stopped: {}", topic, refusal), ""}));
   }
   const auto since = trouble.down_since();
   if (!since || std::chrono::steady_clock::now() - *since < timeout) return {};

@@ -16,10 +16,12 @@
 #include <boost/asio/write.hpp>
 #include <tuple>
 
+#include "node/aws/aws_identities.h"
 #include "node/log/log.h"
 #include "node/mirror/source_authentication.h"
 #include "node/mirror/source_tls.h"
 #include "node/tls/stores.h"
+#include "security/aws/kafka_token.h"
 #include "security/base64.h"
 #include "security/client/host_check.h"
 
@@ -30,6 +32,10 @@ namespace {
 constexpr std::chrono::seconds kSourceConnectTimeout{5};
 /// Kafka's limit for a request, and so for a batch, with room for the rest of a response.
 constexpr std::int32_t kSourceFrameBytesMax = 128 << 20;
+/// How often a connection checks whether its AWS credentials have arrived.
+constexpr std::chrono::milliseconds kAwsPollInterval{20};
+/// How often a connection tries again if MSK gets too many new connections.
+constexpr int kConnectionRateRetriesMax = 8;
 
 struct LoadedSource {
   SourceOptions options;
@@ -54,6 +60,12 @@ Result<LoadedSource> load_source(const std::string& directory, const std::string
   if (source.options.tls) {
     ASSIGN_OR_RETURN(source.tls, make_source_tls_context(*source.options.tls));
   }
+  if (source.options.aws) {
+    auto options = aws::with_region(
+        *source.options.aws, source.options.bootstrap_servers.front().host, aws::process_context());
+    if (!options) return fail_in(source.options.file, options.error());
+    source.options.aws = *std::move(options);
+  }
   if (!source.options.ignored_lines.empty()) {
     const std::string lines = fmt::format("{}", fmt::join(source.options.ignored_lines, " "));
     warn_once("mirror " + lines, "these properties have no effect on a mirror",
@@ -68,6 +80,13 @@ std::string new_scram_nonce() {
   return to_base64(as_text(bytes));
 }
 
+/// Random, because the connections of all shards and nodes are refused at the same time.
+std::chrono::milliseconds connection_rate_delay() {
+  std::uint8_t share = 0;
+  CHECK(RAND_bytes(&share, 1) == 1);
+  return aws::kMskReconnectDelay + aws::kMskReconnectDelay * share / UINT8_MAX;
+}
+
 }  // namespace
 
 /// One connection to a broker of a source: it connects, authenticates, and then exchanges one frame
@@ -76,8 +95,8 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
  public:
   using Done = std::function<void(Result<SharedBytes>)>;
 
-  SourceSocket(const SourceConnections::Context& context, Done done)
-      : context_(context), done_(std::move(done)) {}
+  SourceSocket(const SourceConnections::Context& context, AwsIdentities& aws_identities, Done done)
+      : context_(context), aws_identities_(aws_identities), done_(std::move(done)) {}
 
   /// Sends the first request. Without a broker it tries the bootstrap servers from `first_server`
   /// on.
@@ -91,7 +110,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
               untried_ = broker ? std::vector{*broker} : source_.options.bootstrap_servers;
               const auto shift = static_cast<std::ptrdiff_t>(first_server % untried_.size());
               std::ranges::rotate(untried_, untried_.begin() + shift);
-              connect_next();
+              get_credentials_and_connect();
             });
   }
 
@@ -100,6 +119,11 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
       has_responded_ = true;
       done_(std::move(response));
     });
+  }
+
+  [[nodiscard]] const HostPort& address() const { return address_; }
+  [[nodiscard]] bool is_session_ending() const {
+    return std::chrono::steady_clock::now() >= session_ending_at_;
   }
 
   void close() {
@@ -139,6 +163,32 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
     });
   }
 
+  void after(Duration delay, std::function<void()> next) {
+    timer_.expires_after(delay);
+    timer_.async_wait(then(std::move(next)));
+  }
+
+  /// Repeats `call` until it no longer returns kWouldBlock, and passes its result to `next`.
+  template <class Call, class Next>
+  void poll(const Call& call, const Next& next) {
+    const auto result = call();
+    if (result || result.error().code != ErrorCode::kWouldBlock) return next(result);
+    after(kAwsPollInterval, [this, call, next] { poll(call, next); });
+  }
+
+  void get_credentials_and_connect() {
+    if (!source_.options.aws) return connect_next();
+    poll(
+        [this, options = *source_.options.aws, since = aws_identities_.clock().now()] {
+          return aws_identities_.credentials(options, since);
+        },
+        [this](const Result<aws::Credentials>& credentials) {
+          if (!credentials) return done_(fail_in(source_.options.file, credentials.error()));
+          aws_credentials_ = *credentials;
+          connect_next();
+        });
+  }
+
   void connect_next() {
     address_ = untried_.front();
     untried_.erase(untried_.begin());
@@ -170,9 +220,16 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
   void authenticate() {
     is_connected_ = true;
     timer_.cancel();
-    if (!source_.options.credentials) return send(first_request_);
-    const auto sasl =
-        std::make_shared<SourceAuthentication>(*source_.options.credentials, new_scram_nonce());
+    std::shared_ptr<SourceAuthentication> sasl;
+    if (const auto& options = source_.options.aws) {
+      const TimestampMs now = aws_identities_.clock().wall_now();
+      sasl = std::make_shared<SourceAuthentication>(
+          aws::kafka_token(*options, aws_credentials_, now), aws_credentials_);
+    } else if (const auto& credentials = source_.options.credentials) {
+      sasl = std::make_shared<SourceAuthentication>(*credentials, new_scram_nonce());
+    } else {
+      return send(first_request_);
+    }
     continue_authentication(sasl, sasl->first_request());
   }
 
@@ -181,11 +238,36 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
     exchange(request, [this, sasl](const SharedBytes& response) {
       on_pool([sasl, response] { return sasl->on_response(response); },
               [this, sasl](const Result<std::optional<BytesChain>>& next) {
-                if (!next) return give_up("authentication failed: " + next.error().message);
+                if (!next) return on_authentication_failure(next.error(), sasl->is_refused());
                 if (*next) return continue_authentication(sasl, **next);
+                if (const auto lifetime = sasl->session_lifetime(); lifetime.count() > 0)
+                  session_ending_at_ = std::chrono::steady_clock::now() + lifetime * 3 / 4;
                 send(first_request_);
               });
     });
+  }
+
+  void on_authentication_failure(const Error& error, bool is_refused) {
+    const std::string why = "authentication failed: " + error.message;
+    if (!source_.options.aws || !is_refused) return give_up(why);
+    close();
+    if (aws::is_connection_rate_refusal(why)) return connect_again_later(why);
+    poll(
+        [this, options = *source_.options.aws, since = aws_identities_.clock().now()] {
+          return aws_identities_.explain_refusal(options, aws_credentials_, since);
+        },
+        [this, why](const Result<std::string>& cause) {
+          give_up(cause ? why + "; " + *cause : why);
+        });
+  }
+
+  void connect_again_later(const std::string& why) {
+    if (++connection_rate_retries_ > kConnectionRateRetriesMax)
+      return give_up(why +
+                     "; MSK limits new connections, so look for clients that reconnect often");
+    is_connected_ = false;
+    untried_.push_back(address_);
+    after(connection_rate_delay(), [this] { get_credentials_and_connect(); });
   }
 
   void exchange(const BytesChain& frame, OnFrame on_frame) {
@@ -234,14 +316,16 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
       if (verdict == X509_V_OK)
         return fmt::format("TLS failed: {}; check security.protocol and ssl.keystore.location",
                            error.message());
-      return fmt::format("its certificate is not accepted: {}; check ssl.truststore.location",
-                         X509_verify_cert_error_string(verdict));
+      return fmt::format(
+          "its certificate is not accepted: {}; check ssl.truststore.location, or without it the "
+          "system's package ca-certificates",
+          X509_verify_cert_error_string(verdict));
     }
     const bool is_closed = error == errors::eof || error == errors::connection_reset ||
                            error == errors::broken_pipe ||
                            error == boost::asio::ssl::error::stream_truncated;
     if (!is_closed) return error.message();
-    return has_responded_ && source_.options.credentials
+    return has_responded_ && (source_.options.credentials || source_.options.aws)
                ? "it has closed the connection"
                : "it has closed the connection; if it does so each time, check security.protocol";
   }
@@ -255,12 +339,17 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
   }
 
   const SourceConnections::Context context_;
+  AwsIdentities& aws_identities_;
   const Done done_;
   Tcp::resolver resolver_{context_.loop.context()};
   Tcp::socket socket_{context_.loop.context()};
   boost::asio::steady_timer timer_{context_.loop.context()};
   std::shared_ptr<TlsStream> tls_;  // an operation of an earlier attempt may outlive that attempt
   LoadedSource source_;
+  aws::Credentials aws_credentials_;
+  std::chrono::steady_clock::time_point session_ending_at_ =
+      std::chrono::steady_clock::time_point::max();
+  int connection_rate_retries_ = 0;
   std::vector<HostPort> untried_;
   HostPort address_;
   std::uint64_t attempt_ = 0;
@@ -273,15 +362,23 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
 
 SourceConnections::SourceConnections(Context context,
                                      std::function<void(broker::SourceResponse)> deliver)
-    : context_(std::move(context)), deliver_(std::move(deliver)) {}
+    : context_(std::move(context)),
+      deliver_(std::move(deliver)),
+      aws_identities_(AwsIdentities::of_process()) {}
 
 SourceConnections::~SourceConnections() = default;
 
 void SourceConnections::send(broker::SourceRequest request) {
   std::shared_ptr<SourceSocket>& socket = sockets_[request.connection];
-  if (socket) return socket->send(request.frame);
+  if (socket) {
+    if (!socket->is_session_ending()) return socket->send(request.frame);
+    // MSK refuses a re-authentication if the name of the role's session has changed. The new
+    // connection goes to the same broker, whose API versions the shard knows.
+    request.broker = socket->address();
+    socket->close();
+  }
   socket = std::make_shared<SourceSocket>(
-      context_, [this, id = request.connection](Result<SharedBytes> frame) {
+      context_, *aws_identities_, [this, id = request.connection](Result<SharedBytes> frame) {
         if (!frame) close(id);
         deliver_({id, std::move(frame)});
       });

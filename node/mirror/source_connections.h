@@ -12,6 +12,7 @@
 
 namespace millrace::node {
 
+class AwsIdentities;
 class SourceSocket;
 
 /// The connections of one shard to the sources of mirrors: carries out its SourceRequests. Each new
@@ -41,6 +42,7 @@ class SourceConnections {
  private:
   const Context context_;
   const std::function<void(broker::SourceResponse)> deliver_;
+  const std::shared_ptr<AwsIdentities> aws_identities_;
   std::map<broker::SourceConnectionId, std::shared_ptr<SourceSocket>> sockets_;
   std::size_t bootstrap_count_ = 0;  // each connection begins with another bootstrap server
 };

@@ -53,9 +53,10 @@ Result<SourceTlsOptions> source_tls_of(const ClientFile& client, const std::stri
 Result<SourceCredentials> source_credentials_of(const ClientFile& client) {
   if (client.mechanism != "PLAIN" && client.mechanism != "SCRAM-SHA-256" &&
       client.mechanism != "SCRAM-SHA-512") {
-    return refuse_property("sasl.mechanism",
-                           "has to be SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN; a mirror cannot use "
-                           "AWS_MSK_IAM, GSSAPI or OAUTHBEARER, so enable SCRAM at the source");
+    return refuse_property(
+        "sasl.mechanism",
+        "has to be SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, AWS_MSK_IAM, or OAUTHBEARER with an AWS "
+        "identity; otherwise enable SCRAM at the source");
   }
   if (client.user.empty() || client.password.empty())
     return refuse_property("sasl.jaas.config",
@@ -69,7 +70,9 @@ Result<SourceOptions> source_options_of(const ClientFile& client, const std::str
   if (client.protocol.ends_with("ssl")) {
     ASSIGN_OR_RETURN(options.tls, source_tls_of(client, file));
   }
-  if (client.protocol.starts_with("sasl")) {
+  if (client.protocol.starts_with("sasl") && client.aws) {
+    ASSIGN_OR_RETURN(options.aws, parse_aws_options(*client.aws));
+  } else if (client.protocol.starts_with("sasl")) {
     ASSIGN_OR_RETURN(options.credentials, source_credentials_of(client));
   }
   options.ignored_lines = client.unused_lines;

@@ -8,6 +8,7 @@
 #include "base/host_port.h"
 #include "base/result.h"
 #include "node/tls/tls_options.h"
+#include "security/client/aws_options.h"
 
 /// The file that tells a node how to reach the source of a mirror: docs/operations/migration.md.
 /// Errors are kInvalidConfig. They name the file and the property, and never quote a secret.
@@ -22,9 +23,9 @@ struct SourceTlsOptions {
 };
 
 struct SourceCredentials {
-  std::string mechanism;  // PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512
+  std::string mechanism;  // PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER
   std::string user;
-  std::string password;
+  std::string password;  // or the token
 };
 
 /// Holds secrets: never log it.
@@ -33,6 +34,7 @@ struct SourceOptions {
   std::vector<HostPort> bootstrap_servers{};
   std::optional<SourceTlsOptions> tls{};
   std::optional<SourceCredentials> credentials{};
+  std::optional<AwsOptions> aws{};  // instead of `credentials`
   /// The places, as FILE:LINE, of the properties that have no effect on a mirror.
   std::vector<std::string> ignored_lines{};
 };

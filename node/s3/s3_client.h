@@ -5,7 +5,7 @@
 #include <atomic>
 #include <thread>
 
-#include "node/s3/credential_cache.h"
+#include "node/aws/credential_cache.h"
 #include "node/s3/s3_response.h"
 #include "node/s3/s3_schedule.h"
 #include "security/web/transfer_pool.h"

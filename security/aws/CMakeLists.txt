@@ -1,1 +1,1 @@
-millrace_library(millrace_aws DEPS millrace_web PRIVATE_DEPS absl::strings absl::time OpenSSL::Crypto millrace::pugixml)
+millrace_library(millrace_aws DEPS millrace_web PRIVATE_DEPS millrace_security absl::strings absl::time OpenSSL::Crypto millrace::pugixml)

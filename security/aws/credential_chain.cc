@@ -2,33 +2,19 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/match.h>
-#include <absl/time/time.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <pugixml.hpp>
+#include <array>
 
 #include "base/ip_address.h"
 #include "security/aws/service.h"
+#include "security/aws/sts.h"
 #include "security/web/fetch_url.h"
 #include "security/web/json_text.h"
 
 namespace millrace::aws {
 namespace {
-
-/// Secrets that come from files often have a byte order mark or a line end.
-std::string trimmed(std::string text) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
-  absl::StripAsciiWhitespace(&text);
-  return text;
-}
-
-std::string variable_or(const CredentialContext& context, const std::string& name,
-                        const std::string& fallback = "") {
-  const std::string value = trimmed(context.variable(name));
-  return value.empty() ? fallback : value;
-}
 
 Result<std::string> checked_token(std::string text) {
   text = trimmed(std::move(text));
@@ -54,20 +40,6 @@ Result<std::string> fetch_body(const CredentialContext& context, const web::UrlR
               request.url + ": " + error.describe());
 }
 
-Result<Credentials> temporary_credentials(const std::function<std::string(const char*)>& field,
-                                          const char* token_field) {
-  for (const char* name : {"AccessKeyId", "SecretAccessKey", token_field, "Expiration"}) {
-    if (field(name).empty())
-      return fail(ErrorCode::kMalformed, fmt::format("the response lacks {}", name));
-  }
-  absl::Time expiry;
-  if (!absl::ParseTime(absl::RFC3339_full, field("Expiration"), &expiry, nullptr) ||
-      expiry < absl::UnixEpoch())
-    return fail(ErrorCode::kMalformed, "the response's Expiration is not a time");
-  return Credentials{field("AccessKeyId"), field("SecretAccessKey"), field(token_field),
-                     TimestampMs(absl::ToUnixMillis(expiry))};
-}
-
 Result<Credentials> fetch_json_credentials(const CredentialContext& context,
                                            const web::UrlRequest& request) {
   ASSIGN_OR_RETURN(const std::string body, fetch_body(context, request));
@@ -84,9 +56,9 @@ Result<Credentials> from_access_keys(const CredentialContext& context) {
     if (variable_or(context, name).empty())
       return fail(ErrorCode::kInvalidConfig, fmt::format("{} is not set", name));
   }
-  return Credentials{variable_or(context, "AWS_ACCESS_KEY_ID"),
-                     variable_or(context, "AWS_SECRET_ACCESS_KEY"),
-                     variable_or(context, "AWS_SESSION_TOKEN")};
+  return checked_for_headers({variable_or(context, "AWS_ACCESS_KEY_ID"),
+                              variable_or(context, "AWS_SECRET_ACCESS_KEY"),
+                              variable_or(context, "AWS_SESSION_TOKEN")});
 }
 
 Result<Credentials> from_web_identity(const CredentialContext& context) {
@@ -94,28 +66,8 @@ Result<Credentials> from_web_identity(const CredentialContext& context) {
   if (role.empty()) return fail(ErrorCode::kInvalidConfig, "AWS_ROLE_ARN is not set");
   ASSIGN_OR_RETURN(const std::string token,
                    read_token(variable_or(context, "AWS_WEB_IDENTITY_TOKEN_FILE")));
-  const std::string form = web::query_string(
-      {{"Action", "AssumeRoleWithWebIdentity"},
-       {"Version", "2011-06-15"},
-       {"RoleArn", role},
-       {"RoleSessionName", variable_or(context, "AWS_ROLE_SESSION_NAME", "millrace")},
-       {"WebIdentityToken", token}});
-  const std::string default_url =
-      variable_or(context, "AWS_ENDPOINT_URL", "https://" + service_host("sts", context.region));
-  const web::UrlRequest request{.url = variable_or(context, "AWS_ENDPOINT_URL_STS", default_url),
-                                .ca_file = variable_or(context, "AWS_CA_BUNDLE"),
-                                .method = "POST",
-                                .headers = {{"content-type", "application/x-www-form-urlencoded"}},
-                                .body = BytesChain(SharedBytes::copy_of(as_bytes(form)))};
-  ASSIGN_OR_RETURN(const std::string body, fetch_body(context, request));
-  pugi::xml_document document;
-  if (!document.load_buffer(body.data(), body.size(),
-                            pugi::parse_default | pugi::parse_trim_pcdata))
-    return fail(ErrorCode::kMalformed, request.url + ": the response is not XML");
-  const auto fields = document.document_element().first_element_by_path(
-      "AssumeRoleWithWebIdentityResult/Credentials");
-  return temporary_credentials([&](const char* name) { return fields.child_value(name); },
-                               "SessionToken");
+  return assume_role_with_web_identity(
+      context, {role, variable_or(context, "AWS_ROLE_SESSION_NAME")}, token);
 }
 
 /// Loopback, and the addresses of the credential agents of ECS and EKS.
@@ -200,10 +152,6 @@ CredentialSource choose_source(const CredentialContext& context) {
 Result<Credentials> fetch_credentials(const CredentialContext& context) {
   const CredentialSource source = choose_source(context);
   auto credentials = source.fetch(context);
-  if (credentials && !std::ranges::all_of(credentials->access_key_id + credentials->session_token,
-                                          absl::ascii_isgraph))
-    credentials = fail(ErrorCode::kMalformed,
-                       "the key id or the session token has a space or an unprintable character");
   if (!credentials)
     return fail(credentials.error().code,
                 fmt::format("cannot get AWS credentials from {}: {}; {}", source.name,

@@ -1,17 +1,10 @@
 #pragma once
 
 #include "base/result.h"
+#include "security/aws/credential_context.h"
 #include "security/aws/credentials.h"
-#include "security/web/url_request.h"
 
 namespace millrace::aws {
-
-struct CredentialContext {
-  /// Returns an environment variable; empty if it is not set.
-  std::function<std::string(const std::string& name)> variable;
-  std::function<Result<web::UrlResponse>(web::UrlRequest)> fetch;
-  std::string region;  // of STS
-};
 
 /// Takes credentials from the first source that the environment names: access keys, a web identity
 /// token, a container endpoint, or else the instance metadata service (IMDSv2). If that source

@@ -2,6 +2,7 @@
 
 #include <absl/strings/escaping.h>
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 #include <absl/time/time.h>
 #include <fmt/format.h>
 #include <openssl/evp.h>
@@ -38,6 +39,27 @@ std::string canonical_request_hash(const RequestToSign& request) {
   return sha256_hex(BytesChain(SharedBytes::copy_of(as_bytes(text))));
 }
 
+std::string signing_time(TimestampMs now) {
+  return absl::FormatTime("%Y%m%dT%H%M%SZ", absl::FromUnixMillis(now.value()), absl::UTCTimeZone());
+}
+
+std::array<std::string, 4> scope_parts(const SigningScope& scope, const std::string& time) {
+  return {time.substr(0, time.find('T')), scope.region, scope.service, "aws4_request"};
+}
+
+std::string scope_text(const SigningScope& scope, const std::string& time) {
+  return absl::StrJoin(scope_parts(scope, time), "/");
+}
+
+std::string signature_of(const RequestToSign& request, const SigningScope& scope,
+                         const Credentials& credentials, const std::string& time) {
+  std::string key = "AWS4" + credentials.secret_access_key;
+  for (const std::string& part : scope_parts(scope, time)) key = hmac_sha256(key, part);
+  return absl::BytesToHexString(
+      hmac_sha256(key, fmt::format("{}\n{}\n{}\n{}", kSigningAlgorithm, time,
+                                   scope_text(scope, time), canonical_request_hash(request))));
+}
+
 }  // namespace
 
 std::string sha256_hex(const BytesChain& bytes) {
@@ -53,27 +75,31 @@ std::string sha256_hex(const BytesChain& bytes) {
 
 web::Headers signed_headers(RequestToSign request, const SigningScope& scope,
                             const Credentials& credentials, TimestampMs now) {
-  const std::string time =
-      absl::FormatTime("%Y%m%dT%H%M%SZ", absl::FromUnixMillis(now.value()), absl::UTCTimeZone());
+  const std::string time = signing_time(now);
   request.headers["x-amz-date"] = time;
   if (!credentials.session_token.empty())
     request.headers["x-amz-security-token"] = credentials.session_token;
-  std::string key = "AWS4" + credentials.secret_access_key;
-  std::string scope_text;
-  for (const std::string& part :
-       {time.substr(0, time.find('T')), scope.region, scope.service, std::string("aws4_request")}) {
-    key = hmac_sha256(key, part);
-    absl::StrAppend(&scope_text, scope_text.empty() ? "" : "/", part);
-  }
-  const std::string signature =
-      hmac_sha256(key, fmt::format("{}\n{}\n{}\n{}", kSigningAlgorithm, time, scope_text,
-                                   canonical_request_hash(request)));
-  request.headers.emplace(
-      "authorization",
-      fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}", kSigningAlgorithm,
-                  credentials.access_key_id, scope_text, signed_header_names(request.headers),
-                  absl::BytesToHexString(signature)));
+  request.headers.emplace("authorization",
+                          fmt::format("{} Credential={}/{}, SignedHeaders={}, Signature={}",
+                                      kSigningAlgorithm, credentials.access_key_id,
+                                      scope_text(scope, time), signed_header_names(request.headers),
+                                      signature_of(request, scope, credentials, time)));
   return std::move(request.headers);
+}
+
+std::string presigned_query(RequestToSign request, const SigningScope& scope,
+                            const Credentials& credentials, TimestampMs now,
+                            std::chrono::seconds lifetime) {
+  const std::string time = signing_time(now);
+  request.query["X-Amz-Algorithm"] = kSigningAlgorithm;
+  request.query["X-Amz-Credential"] = credentials.access_key_id + "/" + scope_text(scope, time);
+  request.query["X-Amz-Date"] = time;
+  request.query["X-Amz-Expires"] = std::to_string(lifetime.count());
+  request.query["X-Amz-SignedHeaders"] = signed_header_names(request.headers);
+  if (!credentials.session_token.empty())
+    request.query["X-Amz-Security-Token"] = credentials.session_token;
+  return web::query_string(request.query) +
+         "&X-Amz-Signature=" + signature_of(request, scope, credentials, time);
 }
 
 }  // namespace millrace::aws

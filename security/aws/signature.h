@@ -25,4 +25,9 @@ std::string sha256_hex(const BytesChain& bytes);
 web::Headers signed_headers(RequestToSign request, const SigningScope& scope,
                             const Credentials& credentials, TimestampMs now);
 
+/// Returns the query string of a presigned URL, which is valid for `lifetime`.
+std::string presigned_query(RequestToSign request, const SigningScope& scope,
+                            const Credentials& credentials, TimestampMs now,
+                            std::chrono::seconds lifetime);
+
 }  // namespace millrace::aws

@@ -4,6 +4,7 @@
 #include <absl/strings/match.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 
 #include "base/nearest.h"
@@ -21,6 +22,10 @@ class UnreadProperties {
   }
 
   [[nodiscard]] bool has(const std::string& key) const { return by_key_.contains(key); }
+  /// Returns a value without white space at its ends, and leaves the property unread.
+  [[nodiscard]] std::string peek(const std::string& key) const {
+    return has(key) ? std::string(absl::StripAsciiWhitespace(by_key_.at(key).value)) : "";
+  }
   /// Returns `fallback` for a property that is empty or not set.
   std::string take(const std::string& key, const std::string& fallback = "") {
     const auto found = by_key_.extract(key);
@@ -106,6 +111,31 @@ void read_tls_properties(UnreadProperties& properties, ClientFile& file) {
   if (is_set) file.verifies_host = algorithm == "https";
 }
 
+void read_aws_properties(UnreadProperties& properties, const std::string& jaas_text,
+                         const JaasEntry& jaas, ClientFile& file) {
+  const bool has_iam_module = jaas.module == "IAMLoginModule";
+  if (has_iam_module && file.mechanism.empty()) file.mechanism = kMskIamMechanism;
+  for (const char* key :
+       {"sasl.login.callback.handler.class", "sasl.client.callback.handler.class"}) {
+    const std::string handler = properties.peek(key);
+    const bool is_of_oauth = handler.ends_with(".IAMOAuthBearerLoginCallbackHandler");
+    if (is_of_oauth && file.mechanism == "OAUTHBEARER") file.mechanism = kMskIamMechanism;
+    if (file.mechanism == kMskIamMechanism &&
+        (is_of_oauth || handler.ends_with(".IAMClientCallbackHandler")))
+      properties.take(key);
+  }
+  if (AwsProperties{file.mechanism, properties.peek(kAwsTypeProperty)}.selects_aws()) {
+    properties.take("sasl.oauthbearer.method");  // confluent-kafka requires it
+    file.aws = AwsProperties{file.mechanism, properties.take_trimmed(kAwsTypeProperty),
+                             properties.take(kAwsConfigProperty), jaas_text};
+  } else if (has_iam_module || std::ranges::any_of(jaas.options, [](const auto& each) {
+               return each.first.starts_with("aws");
+             })) {
+    properties.refuse("sasl.jaas.config",
+                      "is for MSK's IAM authentication; set sasl.mechanism=AWS_MSK_IAM");
+  }
+}
+
 void read_sasl_properties(UnreadProperties& properties, ClientFile& file) {
   constexpr const char* kJaas = "sasl.jaas.config";
   const auto refuse = [&](const std::string& why) {
@@ -115,8 +145,11 @@ void read_sasl_properties(UnreadProperties& properties, ClientFile& file) {
                           "required username=\"NAME\" password=\"SECRET\";");
   };
   JaasEntry jaas;
-  if (const std::string text = properties.take(kJaas); !text.empty()) {
+  const std::string text = properties.take(kJaas);
+  if (!text.empty()) {
     auto entry = parse_jaas_entry(text);
+    if (!entry && absl::StrContains(text, "IAMLoginModule"))
+      return properties.refuse(kJaas, entry.error().message);
     if (!entry) return refuse(entry.error().message);
     jaas = std::move(*entry);
   }
@@ -137,6 +170,7 @@ void read_sasl_properties(UnreadProperties& properties, ClientFile& file) {
   file.oauth_client_id = of_oauth_client("client.id", "clientId");
   file.oauth_client_secret = of_oauth_client("client.secret", "clientSecret");
   file.oauth_scope = properties.take("sasl.oauthbearer.scope", jaas.options["scope"]);
+  read_aws_properties(properties, text, jaas, file);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/settings/properties.h"
+#include "security/client/aws_options.h"
 #include "security/store_options.h"
 
 namespace millrace {
@@ -23,6 +24,9 @@ struct ClientFile {
   std::string oauth_client_id;
   std::string oauth_client_secret;
   std::string oauth_scope;
+  /// Set if the client authenticates with its AWS identity. For both forms of MSK, `mechanism` is
+  /// then AWS_MSK_IAM.
+  std::optional<AwsProperties> aws;
 
   TlsStoreOptions trust_store;
   TlsStoreOptions key_store;

@@ -30,6 +30,13 @@ sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule require
 ssl.keystore.location=/a.p12
 ssl.endpoint.identification.algorithm=
 )";
+constexpr std::string_view kValidAwsFile = R"(bootstrap.servers=a:1
+security.protocol=SASL_SSL
+sasl.mechanism=OAUTHBEARER
+sasl.jaas.config=a.IAMLoginModule required awsRoleArn="arn:a:role/r" awsStsRegion=a-1;
+sasl.oauthbearer.metadata.authentication.type=aws_iam
+sasl.oauthbearer.config=region=a-1,audience=a\\,b,duration_seconds=60,tag_a=b
+)";
 
 /// The copies of accepted batches have every offset once, our epoch, and valid checksums.
 void check_records(ByteView records) {
@@ -68,7 +75,8 @@ void check_file(std::string_view text) {
 std::vector<std::uint8_t> valid_input(std::minstd_rand& random) {
   std::vector<std::uint8_t> input{static_cast<std::uint8_t>(random() % kKinds)};
   if (input[0] == kFile) {
-    input.insert(input.end(), kValidFile.begin(), kValidFile.end());
+    const std::string_view file = random() % 2 == 0 ? kValidFile : kValidAwsFile;
+    input.insert(input.end(), file.begin(), file.end());
     return input;
   }
   const auto& golden = kafka::golden_batches();

@@ -105,6 +105,8 @@ TEST_CASE("command config: mistakes are named, and passwords are not") {
        "has an unterminated quote"},
       {"sasl.jaas.config=com.x.Krb5LoginModule required password=s3cret;", "names a login module"},
       {"sasl.jaas.config=org.x.PlainLoginModule required s3cret;", "is not name=\"value\""},
+      {"sasl.jaas.config=a.IAMLoginModule required awsProfileName=s3cret;",
+       "client.properties: sasl.jaas.config: awsProfileName is not supported"},
       {"sasl.jaas.config=s3cret", "names no login module"},
       {"ssl.truststore.location=/nowhere/t.jks", "/nowhere/t.jks cannot be used: No such file"},
   };

@@ -184,6 +184,15 @@ TEST_CASE("TLS needs a certificate that is trusted and names the host") {
   REQUIRE(plain.err.find("try -X security.protocol=ssl") != std::string::npos);
 }
 
+TEST_CASE("versions are negotiated with a cluster that lacks ApiVersions 0") {
+  FakeCluster cluster;
+  cluster.api_versions_min = 2;
+  cluster.max_version = {{ApiKey::kApiVersions, 3}};
+  const FakeNode node(cluster);
+  REQUIRE(run_cli({"-b", node.address(), "topic", "list"}).exit_code == 0);
+  REQUIRE(node.requests().at(1) == "ApiVersions v2");
+}
+
 TEST_CASE("versions are negotiated with older clusters") {
   auto cluster = one_node();
   cluster.max_version = {{ApiKey::kApiVersions, 2},

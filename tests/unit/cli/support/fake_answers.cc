@@ -441,10 +441,14 @@ BytesChain versions_reply(const FakeCluster& cluster, const kafka::RequestStart&
   }
   auto version = start.header.request_api_version;
   const auto own = cluster.max_version.find(ApiKey::kApiVersions);
-  if (own != cluster.max_version.end() && version > own->second) {
+  if (own != cluster.max_version.end() &&
+      (version > own->second || version < cluster.api_versions_min)) {
     // As Kafka 2.4 and later respond.
     response.error_code = KafkaError::kUnsupportedVersion;
-    response.api_keys = {{static_cast<std::int16_t>(ApiKey::kApiVersions), 0, own->second, {}}};
+    response.api_keys = {{static_cast<std::int16_t>(ApiKey::kApiVersions),
+                          cluster.api_versions_min,
+                          own->second,
+                          {}}};
     version = 0;
   }
   auto frame = kafka::encode_response(start.header.correlation_id, version, response);

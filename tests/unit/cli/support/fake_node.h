@@ -66,6 +66,8 @@ struct FakeCluster {
   std::set<kafka::ApiKey> hang_up;
   /// Highest version of an API that is offered; absent: our highest. -1: not offered.
   std::map<kafka::ApiKey, std::int16_t> max_version;
+  /// The lowest version of ApiVersions, if `max_version` has its highest.
+  std::int16_t api_versions_min = 0;
   /// Sent instead of any answer.
   std::string raw_answer;
   /// The node speaks TLS as this; null for plain text.

@@ -68,6 +68,26 @@ TEST_CASE("source authentication: a rejection does not quote the password that P
   REQUIRE(next.error().message.find("hunter") == std::string::npos);
 }
 
+TEST_CASE("source authentication: a token gets a session, or a refusal without its secrets") {
+  SourceAuthentication client("signed", aws::Credentials{"id", "key", "a+b"});
+  REQUIRE(token_of(pass_response(client, kafka::SaslHandshakeResponse(), 1)) ==
+          "n,,\1auth=Bearer signed\1\1");
+  kafka::SaslAuthenticateResponse response;
+  SECTION("a session") {
+    response.session_lifetime_ms = 900'000;
+    REQUIRE(!pass_response(client, response, 1).value().has_value());
+    REQUIRE(client.session_lifetime().count() == 900'000);
+  }
+  SECTION("a refusal") {
+    response.auth_bytes = SharedBytes::copy_of(as_bytes("{}"));
+    REQUIRE(token_of(pass_response(client, response, 1)) == "\1");
+    response.error_code = kafka::KafkaError::kSaslAuthenticationFailed;
+    response.error_message = "signed, a+b, a%2Bb";
+    REQUIRE(pass_response(client, response, 1).error().message.ends_with("(..., ..., ...)"));
+    REQUIRE(client.is_refused());
+  }
+}
+
 TEST_CASE("source authentication: no token follows a handshake that has failed") {
   SourceAuthentication client({"PLAIN", "mirror", kSourcePassword}, "unused");
   SECTION("another mechanism") {

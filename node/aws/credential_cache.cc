@@ -1,4 +1,4 @@
-#include "node/s3/credential_cache.h"
+#include "node/aws/credential_cache.h"
 
 #include <algorithm>
 
@@ -19,11 +19,11 @@ Duration credential_refresh_delay(const Result<aws::Credentials>& fetched, Durat
   return std::max<Duration>(half, kCredentialIntervalMin);
 }
 
-CredentialCache::CredentialCache(aws::CredentialContext context, const Clock& clock)
-    : clock_(clock) {
-  context.fetch = [this, fetch = context.fetch](web::UrlRequest request) {
+CredentialCache::CredentialCache(aws::CredentialContext context, const Clock& clock, Fetch fetch)
+    : clock_(clock), fetch_(std::move(fetch)) {
+  context.fetch = [this, fetch_url = context.fetch](web::UrlRequest request) {
     request.is_cancelled = [this] { return stopping_.is_set(); };
-    return fetch(std::move(request));
+    return fetch_url(std::move(request));
   };
   thread_ = std::thread([this, context = std::move(context)] { run(context); });
 }
@@ -47,6 +47,11 @@ std::string CredentialCache::describe() const {
   return credentials_ ? "the credentials come from " + credentials_->source : "";
 }
 
+bool CredentialCache::has_fetched_since(MonotonicTime time) const {
+  const MutexLock lock(mutex_);
+  return fetched_at_ && *fetched_at_ >= time;
+}
+
 void CredentialCache::refresh_soon() {
   const MutexLock lock(mutex_);
   is_refresh_requested_ = true;
@@ -56,8 +61,9 @@ void CredentialCache::refresh_soon() {
 void CredentialCache::run(const aws::CredentialContext& context) {
   name_this_thread("aws-credentials");
   for (Duration delay{0}; !stopping_.is_set(); wait_for_next_fetch(delay)) {
-    auto fetched = aws::fetch_credentials(context);
-    if (stopping_.is_set()) return;
+    auto fetched = fetch_(context);
+    if (stopping_.is_set() || (!fetched && fetched.error().code == ErrorCode::kShuttingDown))
+      return;
     delay = credential_refresh_delay(fetched, delay, clock_.wall_now());
     store(std::move(fetched));
   }
@@ -65,6 +71,7 @@ void CredentialCache::run(const aws::CredentialContext& context) {
 
 void CredentialCache::store(Result<aws::Credentials> fetched) {
   const MutexLock lock(mutex_);
+  fetched_at_ = clock_.now();
   if (fetched) {
     credentials_ = *std::move(fetched);
     failure_.reset();

@@ -19,16 +19,22 @@ Duration credential_refresh_delay(const Result<aws::Credentials>& fetched, Durat
 /// Keeps AWS credentials current, with a thread of its own. Any thread may call it.
 class CredentialCache {
  public:
+  /// Runs on the cache's thread. It ends that thread by returning kShuttingDown.
+  using Fetch = std::function<Result<aws::Credentials>(const aws::CredentialContext&)>;
+
   /// `clock` outlives the cache.
-  CredentialCache(aws::CredentialContext context, const Clock& clock);
+  CredentialCache(aws::CredentialContext context, const Clock& clock,
+                  Fetch fetch = aws::fetch_credentials);
   ~CredentialCache();
 
   /// Returns the newest credentials. They stay in use while no refresh succeeds, also past their
   /// expiry: AWS extends them during its outages, and this machine's clock may be wrong. Errors:
-  /// kWouldBlock during the first fetch, and those of aws::fetch_credentials().
+  /// kWouldBlock during the first fetch, and those of the fetch.
   [[nodiscard]] Result<aws::Credentials> current() const;
   /// For an error message: where the credentials come from, and why the last refresh has failed.
   [[nodiscard]] std::string describe() const;
+  /// Whether a fetch has ended at or after `time`.
+  [[nodiscard]] bool has_fetched_since(MonotonicTime time) const;
   /// Called when a server has refused the credentials.
   void refresh_soon();
 
@@ -38,11 +44,13 @@ class CredentialCache {
   void wait_for_next_fetch(Duration delay);
 
   const Clock& clock_;
+  const Fetch fetch_;
   Event stopping_;
   mutable Mutex mutex_;
   CondVar wake_;
   std::optional<aws::Credentials> credentials_ ABSL_GUARDED_BY(mutex_);
   std::optional<Error> failure_ ABSL_GUARDED_BY(mutex_);  // of the last fetch
+  std::optional<MonotonicTime> fetched_at_ ABSL_GUARDED_BY(mutex_);
   bool is_refresh_requested_ ABSL_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-#include "node/s3/credential_cache.h"
+#include "node/aws/credential_cache.h"
 
 #include "tests/support/catch.h"
 

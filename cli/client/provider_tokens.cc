@@ -1,4 +1,4 @@
-#include "cli/client/token_source.h"
+#include "cli/client/provider_tokens.h"
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
@@ -52,7 +52,7 @@ AccessToken with_expiry(std::string text) {
 
 }  // namespace
 
-Answer<void> TokenSource::check(const TokenOptions& options) {
+Answer<void> ProviderTokens::check(const TokenOptions& options) {
   constexpr const char* kHint =
       "give the provider's token endpoint with sasl.oauthbearer.client.id and "
       "sasl.oauthbearer.client.secret, or file:///PATH of a file with the token";
@@ -74,7 +74,7 @@ Answer<void> TokenSource::check(const TokenOptions& options) {
   return {};
 }
 
-Answer<AccessToken> TokenSource::token() {
+Answer<AccessToken> ProviderTokens::token(const std::string& /*servers*/) {
   if (web::scheme_of(options_.url) == web::UrlScheme::kFile) return read_file();
   const std::lock_guard lock(mutex_);
   const auto now = std::chrono::system_clock::now();
@@ -84,12 +84,12 @@ Answer<AccessToken> TokenSource::token() {
   return cached_.emplace(std::move(token));
 }
 
-Problem TokenSource::no_token(const std::string& cause, std::string hint) const {
+Problem ProviderTokens::no_token(const std::string& cause, std::string hint) const {
   return {ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", options_.url,
           fmt::format("cannot get a token from {}: {}", options_.url, cause), std::move(hint)};
 }
 
-Answer<AccessToken> TokenSource::read_file() const {
+Answer<AccessToken> ProviderTokens::read_file() const {
   const auto file = web::fetch_url({options_.url});
   if (!file)
     return problem(no_token(file.error().message, std::string("check ") + kTokenUrlProperty));
@@ -106,7 +106,7 @@ Answer<AccessToken> TokenSource::read_file() const {
                "save the access token alone, on one line, as ASCII or UTF-8"));
 }
 
-Answer<AccessToken> TokenSource::request_token() const {
+Answer<AccessToken> ProviderTokens::request_token() const {
   std::string form = "grant_type=client_credentials";
   if (!options_.scope.empty()) form += "&scope=" + web::form_encoded(options_.scope);
   const auto encoded = [this](const std::string& text) {

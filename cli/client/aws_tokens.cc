@@ -1,0 +1,76 @@
+#include "cli/client/aws_tokens.h"
+
+#include <absl/time/clock.h>
+
+#include <algorithm>
+
+#include "security/aws/kafka_token.h"
+
+namespace millrace::cli {
+
+namespace {
+
+/// librdkafka rejects a token that has expired, but only the broker knows whether it has.
+constexpr std::chrono::milliseconds kAwsTokenLifetimeMin{2000};
+/// Within this time a failure is not tried again for the next bootstrap server.
+constexpr std::int64_t kAwsRetryDelayMs = 2000;
+
+TimestampMs aws_time_now() {
+  return TimestampMs(absl::ToUnixMillis(absl::Now()));
+}
+
+std::chrono::milliseconds aws_token_lifetime(const aws::Credentials& credentials, TimestampMs now) {
+  if (!credentials.expires_at) return aws::kMskTokenLifetime;
+  return std::clamp<std::chrono::milliseconds>(
+      std::chrono::milliseconds(*credentials.expires_at - now), kAwsTokenLifetimeMin,
+      aws::kMskTokenLifetime);
+}
+
+}  // namespace
+
+Answer<AccessToken> AwsTokens::token(const std::string& servers) {
+  const std::lock_guard lock(mutex_);
+  if (last_token_.empty()) {
+    auto options = aws::with_region(options_, servers, aws::process_context());
+    if (!options) return problem(usage_problem(kAwsConfigProperty, options.error().message));
+    options_ = *std::move(options);
+  }
+  if (aws_time_now() >= renew_at_) renew(aws_time_now());
+  if (!credentials_)
+    return problem({ExitCode::kFailed, "SASL_AUTHENTICATION_FAILED", servers,
+                    credentials_.error().message, ""});
+  const TimestampMs now = aws_time_now();
+  last_token_ = aws::kafka_token(options_, *credentials_, now);
+  return AccessToken{last_token_,
+                     std::chrono::system_clock::now() + aws_token_lifetime(*credentials_, now)};
+}
+
+void AwsTokens::renew(TimestampMs now) {
+  auto fetched = aws::fetch_kafka_credentials(options_, aws::process_context(), now);
+  renew_at_ = TimestampMs(fetched ? now.value() + aws_token_lifetime(*fetched, now).count() / 2
+                                  : aws_time_now().value() + kAwsRetryDelayMs);
+  if (!fetched && credentials_ && credentials_->expires_at > now) return;
+  credentials_ = std::move(fetched);
+  explanation_.clear();
+}
+
+Problem AwsTokens::explain_refusal(Problem refusal) {
+  const std::lock_guard lock(mutex_);
+  refusal.message =
+      aws::without_secrets(refusal.message, credentials_.value_or(aws::Credentials()), last_token_);
+  if (refusal.code == "UNSUPPORTED_SASL_MECHANISM") {
+    refusal.hint = "an AWS identity needs that mechanism, so check the port; that of MSK is 9098";
+  } else if (aws::is_connection_rate_refusal(refusal.message)) {
+    refusal.hint = "MSK limits new connections; try a longer --timeout";
+  } else if (!credentials_) {
+    refusal.hint = credentials_.error().message;
+  } else if (!last_token_.empty()) {
+    if (explanation_.empty())
+      explanation_ =
+          aws::explain_refusal(options_, *credentials_, aws::process_context(), aws_time_now());
+    refusal.hint = explanation_;
+  }
+  return refusal;
+}
+
+}  // namespace millrace::cli
