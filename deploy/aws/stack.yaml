@@ -29,6 +29,19 @@ Parameters:
     Default: ""
     AllowedPattern: ([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])?
     Description: "The name of a bucket in this region, in place of the stack's own. Warning: a change does not move records or backups"
+  RoleIssuers:
+    # The lookahead rejects a repeated account or URL. A node would refuse it only after its instance has been replaced.
+    Type: String
+    Default: ""
+    AllowedPattern: '(?!.*([0-9]{12}=|//[^,]+(?=,)).*\1)([0-9]{12}=https://[a-z0-9.-]+(,|$)){0,40}'
+    ConstraintDescription: has to be up to 40 of ACCOUNT=https://HOST, with commas and no blanks, each account and host once
+    Description: ACCOUNT=ISSUER_URL,... of the accounts whose roles may authenticate
+  RoleAudience: {Type: String, Default: "", AllowedPattern: "[A-Za-z0-9:/._-]{0,200}", Description: "Of the roles' tokens. Empty: the stack's name"}
+  NodePolicyArns:
+    Type: String
+    Default: ""
+    AllowedPattern: (arn:[^, ]+:policy/[^, ]+(,(?!$)|$))*
+    Description: Managed policies for the nodes' role, separated by commas
 @PARAMETERS@
 
 Rules:
@@ -37,6 +50,7 @@ Rules:
 Conditions:
   ChoosesImage: !Equals [!Ref ImageId, ""]
   MakesBucket: !Equals [!Ref ExistingBucket, ""]
+  NoNodePolicies: !Equals [!Ref NodePolicyArns, ""]
 @VPC_CONDITIONS@
 @CONDITIONS@
 
@@ -193,6 +207,7 @@ Resources:
       AssumeRolePolicyDocument:
         Version: "2012-10-17"
         Statement: [{Effect: Allow, Principal: {Service: ec2.amazonaws.com}, Action: "sts:AssumeRole"}]
+      ManagedPolicyArns: !If [NoNodePolicies, !Ref "AWS::NoValue", !Split [",", !Ref NodePolicyArns]]
       Policies:
         - PolicyName: node
           PolicyDocument:
@@ -264,6 +279,7 @@ Outputs:
   AdminPasswordSecret: {Value: !Ref AdminPassword}
   Bucket: {Value: !GetAtt UsedBucket.Name}
   HostedZoneId: {Value: !Ref Names}
+  NodeRoleArn: {Value: !GetAtt Role.Arn}
   NodeSecurityGroupId: {Value: !Ref NodeGroup}
   ImageId: {Value: !If [ChoosesImage, !GetAtt Image.Id, !Ref ImageId]}
 @VPC_OUTPUTS@

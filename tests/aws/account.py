@@ -199,7 +199,7 @@ class Account(cloud.Cloud):
         with self.state() as state:
             return state["volumes"][volume]["loop"]
 
-    def launch(self, node, package="current", zone=None, image=":", kind="m7i.large"):
+    def launch(self, node, package="current", zone=None, image=":", kind="m7i.large", role_issuers=""):
         """An instance that has run its user data; `image` is a script that runs before."""
         if node not in self.volumes:
             self.volumes[node] = self.create_volume(node)
@@ -209,6 +209,7 @@ class Account(cloud.Cloud):
         instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
             "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
             "UsedBucket.Name": "events-bucket", "VpcId": "vpc-1", "ZoneA": zone_of(1), "ZoneB": zone_of(2), "ZoneC": zone_of(3),
+            "RoleIssuers": role_issuers, "RoleAudience": "",
             "Authority": self.authority, "AdminPassword": "secret", "Package": f"s3://bucket/{package}.deb"}))
         instance.run("bash /run/user-data")
         return instance

@@ -5,6 +5,7 @@ import hashlib
 import os
 import ssl
 import unittest
+import urllib.request
 
 from account import DOMAIN, STACK, Account
 from packages import NEWER_VERSION, empty_package
@@ -65,13 +66,16 @@ class BootTest(unittest.TestCase):
         self.assertEqual(first.boot().wait_until_healthy().console(), "millrace: node 1 serves, and the cluster is healthy\n")
 
         self.account.millrace("user", "passwd", "admin", "--password-file", "-", stdin="changed")
-        successor = self.account.launch(1, image="useradd --system --user-group --uid 321 millrace").boot()
+        successor = self.account.launch(1, image="useradd --system --user-group --uid 321 millrace", role_issuers="111122223333=https://127.0.0.1").boot()
         harness.wait_until(lambda: f"waiting for {first.id}" in successor.console(), "the new instance to wait for the volume")
         with self.account.state() as state:
             self.assertEqual(state["names"][f"b1.{DOMAIN}"], first.address)
         first.terminate()
         self.assertNotIn("making a file system", successor.wait_until_healthy().console())
         self.assertEqual(self.account.millrace("consume", "orders", "--exit-at-end", password="changed").stdout, "a book\n")
+        # The node is healthy although its issuer is unreachable, and warns.
+        with urllib.request.urlopen(f"http://{successor.address}:9644/readyz", timeout=30) as response:
+            self.assertIn("111122223333", response.read().decode())
         self.check_upkeep(successor)
 
     def check_upkeep(self, instance):

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The subnet map, the bucket and the journal size that the boot step writes, with shell functions in place of aws, df and getconf."""
+"""The subnet map, the bucket, the issuers and the journal size that the boot step writes, with shell functions in place of aws, df and getconf."""
 
 import json
 import pathlib
@@ -14,7 +14,7 @@ GIB = 1 << 30
 
 def run_in_boot_step(script: str) -> tuple[str, str]:
     """Returns the output and the log."""
-    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh; . ./cluster.sh"
+    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh; . ./roles.sh; . ./cluster.sh"
     done = subprocess.run(["bash", "-c", f"{start}; {script}"], cwd=BOOT, env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, check=True)
     return done.stdout, done.stderr
 
@@ -41,6 +41,15 @@ class SettingsTest(unittest.TestCase):
         self.assertEqual(run_in_boot_step("AWS_DEFAULT_REGION=test-1; BUCKET=ours; bucket_settings")[0].split(),
                          ["remote.log.storage.system.enable=true", "millrace.s3.url=s3://ours/millrace", "millrace.s3.region=test-1"])
         self.assertEqual(run_in_boot_step("bucket_settings"), ("", ""))
+
+    def test_without_issuers_only_scram_is_enabled(self) -> None:
+        for template in (":", "ROLE_ISSUERS=; ROLE_AUDIENCE=ours"):
+            self.assertEqual(run_in_boot_step(f"{template}; sasl_settings"), ("sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512\n", ""))
+
+    def test_each_issuer_gets_its_account_the_partition_and_the_audience(self) -> None:
+        output, _ = run_in_boot_step("STACK_ID=arn:aws-cn:cloudformation; ROLE_ISSUERS=1=https://a,2=https://b,; ROLE_AUDIENCE=ours; sasl_settings")
+        for line in ("issuers=1,2", "issuer.1.expected.issuer=https://a", "issuer.2.expected.audience=ours", "issuer.2.subject.prefix=arn:aws-cn:iam::2:"):
+            self.assertIn(f"sasl.oauthbearer.{line}", output.splitlines())
 
     def test_the_large_journal_needs_memory_and_free_space(self) -> None:
         for free, memory, expected in ((20 * GIB, 7 * GIB, f"millrace.journal.bytes={GIB}\n"), (20 * GIB - 1, 64 * GIB, ""), (500 * GIB, 4 * GIB, "")):

@@ -47,7 +47,8 @@ class StackTest(unittest.TestCase):
         before, parameters, outputs = lasting(), stack.parameters, stack.outputs
         self.deploy(self.in_existing_vpc, "--disable-rollback")
         self.assertEqual(lasting(), before)
-        self.assertEqual(stack.parameters, {**parameters, "ExistingBucket": "", "S3EndpointRouteTableIds": ""})
+        self.assertEqual(stack.parameters, {**parameters, "ExistingBucket": "", "S3EndpointRouteTableIds": "",
+                                            "RoleIssuers": "", "RoleAudience": "", "NodePolicyArns": ""})
         self.assertLessEqual(outputs.items(), stack.outputs.items())
         self.assertEqual(self.launched(stack, "ImageId"), ["ami-12"] * 3)
 

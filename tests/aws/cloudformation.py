@@ -40,7 +40,8 @@ class Stack:
         return {name: self.resolve(each) for name, each in value.items()}
 
     def _Ref(self, name):
-        known = {"AWS::Region": REGION, "AWS::StackName": self.name, "AWS::StackId": self.id, "AWS::Partition": "aws", "AWS::AccountId": ACCOUNT_ID, **self.parameters}
+        known = {"AWS::Region": REGION, "AWS::StackName": self.name, "AWS::StackId": self.id, "AWS::Partition": "aws", "AWS::AccountId": ACCOUNT_ID,
+                 "AWS::NoValue": None, **self.parameters}
         return known[name] if name in known else self.resources[name].id
 
     def _GetAtt(self, path):

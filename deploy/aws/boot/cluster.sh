@@ -123,7 +123,7 @@ millrace.peer.tls.key.file=$TLS/node.pem
 millrace.peer.tls.ca.file=$TLS/ca.crt
 
 ssl.keystore.location=$TLS/node.pem
-sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
+$(sasl_settings)
 listener.name.nodes.ssl.client.auth=required
 listener.name.nodes.ssl.truststore.location=$TLS/ca.crt
 ssl.principal.mapping.rules=RULE:^CN=millrace node [0-9]+\$/millrace-node/

@@ -36,6 +36,6 @@ resource "aws_cloudformation_stack" "millrace" {
 }
 
 output "outputs" {
-  description = "BootstrapServers, AuthorityParameter, AdminPasswordSecret, Bucket, HostedZoneId, NodeSecurityGroupId, ImageId, and the ids of a VPC that the stack has made"
+  description = "BootstrapServers, AuthorityParameter, AdminPasswordSecret, Bucket, HostedZoneId, NodeRoleArn, NodeSecurityGroupId, ImageId, and the ids of a VPC that the stack has made"
   value       = aws_cloudformation_stack.millrace.outputs
 }
