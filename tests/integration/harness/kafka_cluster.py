@@ -18,7 +18,8 @@ START_SECONDS = 120
 class KafkaNode:
     """A broker and controller. Clients of `address` are super users; `sasl` and `mutual` are for the others."""
 
-    def __init__(self, directory: pathlib.Path, number: int) -> None:
+    def __init__(self, directory: pathlib.Path, number: int, plugins: pathlib.Path | None = None) -> None:
+        self.classpath = f"{harness.require_client('java')}/*" + (f":{plugins}" if plugins else "")
         self.number = number
         self.directory = directory / f"kafka{number}"
         self.directory.mkdir()
@@ -29,7 +30,7 @@ class KafkaNode:
 
     def spawn(self) -> None:
         command = ["setpriv", "--pdeathsig", "KILL", "--", "java", "-Xmx512m", *harness.SHORT_JVM, f"-Dlog4j2.configurationFile={LOG4J}",
-                   *harness.java_archive_options(), "-cp", f"{harness.require_client('java')}/*", "kafka.Kafka", str(self.config)]
+                   *harness.java_archive_options(), "-cp", self.classpath, "kafka.Kafka", str(self.config)]
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
@@ -44,14 +45,15 @@ class KafkaNode:
 
 
 class KafkaCluster:
-    def __init__(self, test: unittest.TestCase, size: int, authority: Authority) -> None:
+    def __init__(self, test: unittest.TestCase, size: int, authority: Authority, overrides: dict[str, object] | None = None,
+                 plugins: pathlib.Path | None = None) -> None:
         directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="millrace-kafka-")))
-        self.nodes = [KafkaNode(directory, number) for number in range(1, size + 1)]
+        self.nodes = [KafkaNode(directory, number, plugins) for number in range(1, size + 1)]
         self.address = ",".join(node.address for node in self.nodes)
         self.sasl = ",".join(node.sasl for node in self.nodes)
         self.mutual = ",".join(node.mutual for node in self.nodes)
         cluster_id = uuid.uuid4().hex[:21] + "A"  # 16 bytes in base64
-        shared = self._shared_settings(authority)
+        shared = self._shared_settings(authority) | (overrides or {})
         for node in self.nodes:
             test.addCleanup(node.kill)
             settings = {**shared, "node.id": node.number, "log.dirs": node.directory / "data",
