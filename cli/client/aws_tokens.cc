@@ -49,6 +49,7 @@ void AwsTokens::renew(TimestampMs now) {
   auto fetched = aws::fetch_kafka_credentials(options_, aws::process_context(), now);
   renew_at_ = TimestampMs(fetched ? now.value() + aws_token_lifetime(*fetched, now).count() / 2
                                   : aws_time_now().value() + kAwsRetryDelayMs);
+  renewal_failure_ = fetched ? "" : fetched.error().message;
   if (!fetched && credentials_ && credentials_->expires_at > now) return;
   credentials_ = std::move(fetched);
   explanation_.clear();
@@ -62,12 +63,12 @@ Problem AwsTokens::explain_refusal(Problem refusal) {
     refusal.hint = "an AWS identity needs that mechanism, so check the port; that of MSK is 9098";
   } else if (aws::is_connection_rate_refusal(refusal.message)) {
     refusal.hint = "MSK limits new connections; try a longer --timeout";
-  } else if (!credentials_) {
-    refusal.hint = credentials_.error().message;
+  } else if (!renewal_failure_.empty()) {
+    refusal.hint = renewal_failure_;
   } else if (!last_token_.empty()) {
     if (explanation_.empty())
-      explanation_ =
-          aws::explain_refusal(options_, *credentials_, aws::process_context(), aws_time_now());
+      explanation_ = aws::explain_refusal(options_, {*credentials_, refusal.message},
+                                          aws::process_context(), aws_time_now());
     refusal.hint = explanation_;
   }
   return refusal;

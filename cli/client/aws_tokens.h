@@ -24,6 +24,7 @@ class AwsTokens final : public TokenSource {
   AwsOptions options_;
   Result<aws::Credentials> credentials_;
   TimestampMs renew_at_{0};
+  std::string renewal_failure_;  // empty if the last fetch has succeeded
   std::string last_token_;
   std::string explanation_;  // of a refusal of `credentials_`
 };

@@ -180,7 +180,7 @@ void ClientService::make_shards(const Options& options) {
         tier_memory};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
-                                                  around_.files, read_throttle_));
+                                                  around_.files, read_throttle_, aws_identities_));
   }
 }
 

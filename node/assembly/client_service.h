@@ -10,6 +10,7 @@
 #include "node/assembly/cluster_member.h"
 #include "node/assembly/node_pages.h"
 #include "node/assembly/readiness.h"
+#include "node/aws/aws_identities.h"
 #include "node/compaction/compaction_thread.h"
 #include "node/config/node_config.h"
 #include "node/groups/group_store_thread.h"
@@ -108,6 +109,7 @@ class ClientService {
   DirectoryHost directory_;
   ReadThrottle read_throttle_;
   ZoneTrafficMeter zone_traffic_;
+  AwsIdentities aws_identities_{aws::process_context(), around_.clock};
   std::vector<std::unique_ptr<Loop>> loops_;
   std::vector<std::unique_ptr<ShardHost>> shards_;
   TrustedIssuers issuers_;        // their threads post to the shards

@@ -4,15 +4,12 @@
 
 #include <utility>
 
-#include "node/loops/system_clock.h"
-#include "security/aws/kafka_token.h"
-
 namespace millrace::node {
 
 struct AwsIdentities::Identity {
   MonotonicTime used_at;
-  bool has_ended = false;                   // its thread; destroying the cache then does not block
-  std::optional<aws::Credentials> refused;  // waits for an explanation
+  bool has_ended = false;               // its thread; destroying the cache then does not block
+  std::optional<aws::Refusal> refusal;  // waits for an explanation
   std::string explanation;
   std::optional<MonotonicTime> explained_at;
   std::unique_ptr<CredentialCache> cache;  // last, because its thread uses the other fields
@@ -21,16 +18,9 @@ struct AwsIdentities::Identity {
 AwsIdentities::AwsIdentities(aws::CredentialContext context, const Clock& clock)
     : context_(std::move(context)), clock_(clock) {}
 
-AwsIdentities::~AwsIdentities() = default;
-
-std::shared_ptr<AwsIdentities> AwsIdentities::of_process() {
-  static const SystemClock clock;
-  static Mutex mutex;
-  static std::weak_ptr<AwsIdentities> current;
-  const MutexLock lock(mutex);
-  auto shared = current.lock();
-  if (!shared) current = shared = std::make_shared<AwsIdentities>(aws::process_context(), clock);
-  return shared;
+AwsIdentities::~AwsIdentities() {
+  // A fetch takes a moment to notice that it is cancelled, and those moments must not add up.
+  for (const auto& [options, identity] : identities_) identity->cache->request_stop();
 }
 
 Result<aws::Credentials> AwsIdentities::credentials(const AwsOptions& options,
@@ -45,13 +35,13 @@ Result<aws::Credentials> AwsIdentities::credentials(const AwsOptions& options,
 }
 
 Result<std::string> AwsIdentities::explain_refusal(const AwsOptions& options,
-                                                   const aws::Credentials& refused,
+                                                   const aws::Refusal& refusal,
                                                    MonotonicTime since) {
   const MutexLock lock(mutex_);
   ASSIGN_OR_RETURN(Identity* const identity, use(options));
   if (identity->explained_at && *identity->explained_at >= since) return identity->explanation;
-  if (!identity->refused) {
-    identity->refused = refused;
+  if (!identity->refusal) {
+    identity->refusal = refusal;
     identity->cache->refresh_soon();
   }
   return fail(ErrorCode::kWouldBlock, "the AWS credentials are being checked");
@@ -82,19 +72,20 @@ Result<AwsIdentities::Identity*> AwsIdentities::use(const AwsOptions& options) {
 
 Result<aws::Credentials> AwsIdentities::renew(const AwsOptions& options, Identity& identity,
                                               const aws::CredentialContext& context) {
-  std::optional<aws::Credentials> refused;
+  std::optional<aws::Refusal> refusal;
   {
     const MutexLock lock(mutex_);
     identity.has_ended = clock_.now() - identity.used_at >= kAwsIdentityIdleTime;
     if (identity.has_ended) return fail(ErrorCode::kShuttingDown, "no mirror uses the identity");
-    refused = identity.refused;
+    refusal = identity.refusal;
   }
   auto renewed = aws::fetch_kafka_credentials(options, context, clock_.wall_now());
-  if (!refused) return renewed;
-  std::string explanation = aws::explain_refusal(options, *refused, context, clock_.wall_now());
-  if (!renewed) explanation += "; the renewal has failed: " + renewed.error().message;
+  if (!refusal) return renewed;
+  std::string explanation =
+      renewed ? aws::explain_refusal(options, *refusal, context, clock_.wall_now())
+              : "the renewal has failed: " + renewed.error().message;
   const MutexLock lock(mutex_);
-  identity.refused.reset();
+  identity.refusal.reset();
   identity.explanation = std::move(explanation);
   identity.explained_at = clock_.now();
   return renewed;

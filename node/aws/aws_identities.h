@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "node/aws/credential_cache.h"
-#include "security/client/aws_options.h"
+#include "security/aws/kafka_token.h"
 
 namespace millrace::node {
 
@@ -16,6 +16,8 @@ inline constexpr std::chrono::minutes kAwsIdentityIdleTime{20};
 /// The AWS identities with which mirrors authenticate. Each has a CredentialCache, and so a thread:
 /// a slow STS delays only the connections that need it.
 ///
+/// Owner: the ClientService, for all of its shards.
+///
 /// Any thread. No call blocks: after kWouldBlock the caller repeats it later, with the same
 /// `since`, the time of its first call. The options have to have their region.
 class AwsIdentities {
@@ -24,17 +26,12 @@ class AwsIdentities {
   AwsIdentities(aws::CredentialContext context, const Clock& clock);
   ~AwsIdentities();
 
-  /// Returns the one object that uses the environment of this process. It ends with its last user.
-  static std::shared_ptr<AwsIdentities> of_process();
-
   /// Errors: kLimitReached, and those of a fetch that has ended after `since`. An older failure
   /// causes a new fetch, so that a corrected policy takes effect at once.
   Result<aws::Credentials> credentials(const AwsOptions& options, MonotonicTime since);
   /// Returns aws::explain_refusal(), and renews the credentials.
-  Result<std::string> explain_refusal(const AwsOptions& options, const aws::Credentials& refused,
+  Result<std::string> explain_refusal(const AwsOptions& options, const aws::Refusal& refusal,
                                       MonotonicTime since);
-
-  [[nodiscard]] const Clock& clock() const { return clock_; }
 
  private:
   struct Identity;

@@ -29,9 +29,13 @@ CredentialCache::CredentialCache(aws::CredentialContext context, const Clock& cl
 }
 
 CredentialCache::~CredentialCache() {
+  request_stop();
+  thread_.join();
+}
+
+void CredentialCache::request_stop() {
   stopping_.set();
   refresh_soon();
-  thread_.join();
 }
 
 Result<aws::Credentials> CredentialCache::current() const {

@@ -37,6 +37,8 @@ class CredentialCache {
   [[nodiscard]] bool has_fetched_since(MonotonicTime time) const;
   /// Called when a server has refused the credentials.
   void refresh_soon();
+  /// Cancels a fetch and ends the thread, without waiting for it.
+  void request_stop();
 
  private:
   void run(const aws::CredentialContext& context);

@@ -95,8 +95,8 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
  public:
   using Done = std::function<void(Result<SharedBytes>)>;
 
-  SourceSocket(const SourceConnections::Context& context, AwsIdentities& aws_identities, Done done)
-      : context_(context), aws_identities_(aws_identities), done_(std::move(done)) {}
+  SourceSocket(const SourceConnections::Context& context, Done done)
+      : context_(context), done_(std::move(done)) {}
 
   /// Sends the first request. Without a broker it tries the bootstrap servers from `first_server`
   /// on.
@@ -123,7 +123,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
 
   [[nodiscard]] const HostPort& address() const { return address_; }
   [[nodiscard]] bool is_session_ending() const {
-    return std::chrono::steady_clock::now() >= session_ending_at_;
+    return session_ending_at_ && context_.clock.now() >= *session_ending_at_;
   }
 
   void close() {
@@ -179,8 +179,8 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
   void get_credentials_and_connect() {
     if (!source_.options.aws) return connect_next();
     poll(
-        [this, options = *source_.options.aws, since = aws_identities_.clock().now()] {
-          return aws_identities_.credentials(options, since);
+        [this, options = *source_.options.aws, since = context_.clock.now()] {
+          return context_.aws_identities.credentials(options, since);
         },
         [this](const Result<aws::Credentials>& credentials) {
           if (!credentials) return done_(fail_in(source_.options.file, credentials.error()));
@@ -222,7 +222,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
     timer_.cancel();
     std::shared_ptr<SourceAuthentication> sasl;
     if (const auto& options = source_.options.aws) {
-      const TimestampMs now = aws_identities_.clock().wall_now();
+      const TimestampMs now = context_.clock.wall_now();
       sasl = std::make_shared<SourceAuthentication>(
           aws::kafka_token(*options, aws_credentials_, now), aws_credentials_);
     } else if (const auto& credentials = source_.options.credentials) {
@@ -241,7 +241,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
                 if (!next) return on_authentication_failure(next.error(), sasl->is_refused());
                 if (*next) return continue_authentication(sasl, **next);
                 if (const auto lifetime = sasl->session_lifetime(); lifetime.count() > 0)
-                  session_ending_at_ = std::chrono::steady_clock::now() + lifetime * 3 / 4;
+                  session_ending_at_ = context_.clock.now() + lifetime * 3 / 4;
                 send(first_request_);
               });
     });
@@ -253,8 +253,8 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
     close();
     if (aws::is_connection_rate_refusal(why)) return connect_again_later(why);
     poll(
-        [this, options = *source_.options.aws, since = aws_identities_.clock().now()] {
-          return aws_identities_.explain_refusal(options, aws_credentials_, since);
+        [this, why, options = *source_.options.aws, since = context_.clock.now()] {
+          return context_.aws_identities.explain_refusal(options, {aws_credentials_, why}, since);
         },
         [this, why](const Result<std::string>& cause) {
           give_up(cause ? why + "; " + *cause : why);
@@ -339,7 +339,6 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
   }
 
   const SourceConnections::Context context_;
-  AwsIdentities& aws_identities_;
   const Done done_;
   Tcp::resolver resolver_{context_.loop.context()};
   Tcp::socket socket_{context_.loop.context()};
@@ -347,8 +346,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
   std::shared_ptr<TlsStream> tls_;  // an operation of an earlier attempt may outlive that attempt
   LoadedSource source_;
   aws::Credentials aws_credentials_;
-  std::chrono::steady_clock::time_point session_ending_at_ =
-      std::chrono::steady_clock::time_point::max();
+  std::optional<MonotonicTime> session_ending_at_;
   int connection_rate_retries_ = 0;
   std::vector<HostPort> untried_;
   HostPort address_;
@@ -362,9 +360,7 @@ class SourceSocket : public std::enable_shared_from_this<SourceSocket> {
 
 SourceConnections::SourceConnections(Context context,
                                      std::function<void(broker::SourceResponse)> deliver)
-    : context_(std::move(context)),
-      deliver_(std::move(deliver)),
-      aws_identities_(AwsIdentities::of_process()) {}
+    : context_(std::move(context)), deliver_(std::move(deliver)) {}
 
 SourceConnections::~SourceConnections() = default;
 
@@ -378,7 +374,7 @@ void SourceConnections::send(broker::SourceRequest request) {
     socket->close();
   }
   socket = std::make_shared<SourceSocket>(
-      context_, *aws_identities_, [this, id = request.connection](Result<SharedBytes> frame) {
+      context_, [this, id = request.connection](Result<SharedBytes> frame) {
         if (!frame) close(id);
         deliver_({id, std::move(frame)});
       });

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "base/clock.h"
 #include "broker/shard_events.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
@@ -25,8 +26,10 @@ class SourceConnections {
   /// All references outlive the object.
   struct Context {
     Loop& loop;
+    const Clock& clock;
     IoPool& pool;  // reads files and hashes passwords
     storage::ReadMemory& memory;
+    AwsIdentities& aws_identities;
     std::string directory;  // millrace.mirror.sources.dir
   };
 
@@ -42,7 +45,6 @@ class SourceConnections {
  private:
   const Context context_;
   const std::function<void(broker::SourceResponse)> deliver_;
-  const std::shared_ptr<AwsIdentities> aws_identities_;
   std::map<broker::SourceConnectionId, std::shared_ptr<SourceSocket>> sockets_;
   std::size_t bootstrap_count_ = 0;  // each connection begins with another bootstrap server
 };

@@ -27,7 +27,7 @@ struct ShardHost::Timer {
 
 ShardHost::ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop,
                      const Clock& clock, IoPool& pool, storage::FileSystem& files,
-                     ReadThrottle& read_throttle)
+                     ReadThrottle& read_throttle, AwsIdentities& aws_identities)
     : index_(index),
       loop_(loop),
       clock_(clock),
@@ -35,7 +35,8 @@ ShardHost::ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop&
       files_(files),
       read_throttle_(read_throttle),
       read_memory_(*config.read_memory),
-      sources_({loop, pool, read_memory_, config.settings->text("millrace.mirror.sources.dir")},
+      sources_({loop, clock, pool, read_memory_, aws_identities,
+                config.settings->text("millrace.mirror.sources.dir")},
                [this](broker::SourceResponse response) {
                  shard_->on_message(now(), {std::move(response)});
                  after_shard();

@@ -49,7 +49,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   };
 
   ShardHost(broker::ShardIndex index, broker::ShardConfig config, Loop& loop, const Clock& clock,
-            IoPool& pool, storage::FileSystem& files, ReadThrottle& read_throttle);
+            IoPool& pool, storage::FileSystem& files, ReadThrottle& read_throttle,
+            AwsIdentities& aws_identities);
   ~ShardHost() override;
 
   /// `shards` has the hosts of all shards, this one included, by index.

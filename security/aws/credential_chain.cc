@@ -117,9 +117,10 @@ Result<Credentials> from_instance_profile(const CredentialContext& context) {
                           .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}},
                           .bypasses_proxy = true};
   ASSIGN_OR_RETURN(const std::string token, fetch_body(context, request));
+  const auto checked = checked_token(token);
+  if (!checked) return fail(ErrorCode::kMalformed, request.url + ": the response is not a token");
   request.method = "GET";
-  request.headers.clear();
-  ASSIGN_OR_RETURN(request.headers["x-aws-ec2-metadata-token"], checked_token(token));
+  request.headers = {{"x-aws-ec2-metadata-token", *checked}};
   request.url = service + "/latest/meta-data/iam/security-credentials/";
   ASSIGN_OR_RETURN(const std::string role, fetch_body(context, request));
   request.url += web::printable(trimmed(role));

@@ -11,6 +11,29 @@
 
 namespace millrace::aws {
 
+namespace {
+
+/// Matches the beginning alone: librdkafka truncates a broker's message, and may have sent an
+/// earlier token.
+std::string without_token(std::string message, const std::string& token) {
+  if (token.empty()) return message;
+  constexpr std::size_t kPrefixBytes = 16;
+  constexpr std::string_view kMask = "...";
+  const std::string prefix = token.substr(0, kPrefixBytes);
+  const auto is_of_token = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_' || c == '.';
+  };
+  for (auto at = message.find(prefix); at != std::string::npos;
+       at = message.find(prefix, at + kMask.size())) {
+    std::size_t end = at + prefix.size();
+    while (end < message.size() && is_of_token(message[end])) ++end;
+    message.replace(at, end - at, kMask);
+  }
+  return message;
+}
+
+}  // namespace
+
 Result<TimestampMs> expiration_in(const ResponseField& field) {
   absl::Time expiry;
   if (!absl::ParseTime(absl::RFC3339_full, field("Expiration"), &expiry, nullptr) ||
@@ -39,9 +62,9 @@ Result<Credentials> checked_for_headers(Credentials credentials) {
 
 std::string without_secrets(const std::string& message, const Credentials& credentials,
                             const std::string& token) {
-  return absl::StrReplaceAll(message, {{token, "..."},
-                                       {credentials.session_token, "..."},
-                                       {web::form_encoded(credentials.session_token), "..."}});
+  return absl::StrReplaceAll(
+      without_token(message, token),
+      {{credentials.session_token, "..."}, {web::form_encoded(credentials.session_token), "..."}});
 }
 
 }  // namespace millrace::aws

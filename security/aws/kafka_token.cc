@@ -2,6 +2,7 @@
 
 #include <absl/strings/ascii.h>
 #include <absl/strings/escaping.h>
+#include <absl/strings/match.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
@@ -65,6 +66,18 @@ std::string explain_msk_refusal(const AwsOptions& options, const StsCaller& call
                      arn.error().message, checks);
 }
 
+/// Millrace names the claim that it refuses (security/oauth/claims.cc); other brokers do not.
+std::string advice_for_web_identity(const std::string& message) {
+  if (absl::StrContains(message, "the node's clock"))
+    return "its times are those of AWS, so check the clock of the node that refuses it";
+  if (absl::StrContains(message, "the token's subject"))
+    return "check that the issuer's subject.prefix has the account of that role";
+  return fmt::format(
+      "check that the listener trusts the issuer of that AWS account, and expects the audience in "
+      "{}",
+      kAwsConfigProperty);
+}
+
 }  // namespace
 
 Result<AwsOptions> with_region(AwsOptions options, const std::string& servers,
@@ -120,17 +133,16 @@ std::string kafka_token(const AwsOptions& options, const Credentials& credential
   return absl::WebSafeBase64Escape(fmt::format("https://{}/?{}&User-Agent=millrace", host, query));
 }
 
-std::string explain_refusal(const AwsOptions& options, const Credentials& credentials,
+std::string explain_refusal(const AwsOptions& options, const Refusal& refusal,
                             const CredentialContext& context, TimestampMs now) {
+  const Credentials& credentials = refusal.credentials;
   const std::string expiry = credentials.expires_at && *credentials.expires_at <= now
                                  ? "by this machine's clock the credentials have expired; "
                                  : "";
   if (options.is_for_msk())
     return expiry + explain_msk_refusal(options, {credentials, now}, with_sts_of(options, context));
-  return fmt::format(
-      "{}STS has issued the token for the credentials from {}; check that the listener trusts the "
-      "issuer of that AWS account, and expects the audience in {}",
-      expiry, credentials.source, kAwsConfigProperty);
+  return fmt::format("{}STS has issued the token for the credentials from {}; {}", expiry,
+                     credentials.source, advice_for_web_identity(refusal.message));
 }
 
 bool is_connection_rate_refusal(std::string_view message) {

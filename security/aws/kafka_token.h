@@ -24,9 +24,14 @@ Result<Credentials> fetch_kafka_credentials(const AwsOptions& options,
 
 std::string kafka_token(const AwsOptions& options, const Credentials& credentials, TimestampMs now);
 
+struct Refusal {
+  Credentials credentials;  // of the token
+  std::string message;      // of the broker
+};
+
 /// Returns the likely cause of a refused token, and what to do. MSK only reports "Access denied",
 /// so STS checks the credentials. Blocks.
-std::string explain_refusal(const AwsOptions& options, const Credentials& credentials,
+std::string explain_refusal(const AwsOptions& options, const Refusal& refusal,
                             const CredentialContext& context, TimestampMs now);
 
 /// Whether a broker's message says that it gets too many new connections.

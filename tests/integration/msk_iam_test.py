@@ -88,8 +88,8 @@ class MskIamTest(unittest.TestCase):
 
     def test_iam(self) -> None:
         for step in (self.admit_java, self.admit_both_forms, self.assume_role, self.refuse_bad_keys, self.refuse_bad_identities,
-                     self.retry_too_many_connects, self.copy_with_web_identity, self.consume_during_rotation, self.copy_during_rotation,
-                     self.find_no_secret):
+                     self.retry_too_many_connects, self.copy_with_web_identity, self.consume_during_rotation, self.refuse_a_running_consumer,
+                     self.copy_during_rotation, self.find_no_secret):
             self.instance.role = Role(self.account, "instance")
             self.validator.refusals.clear()
             with self.subTest(step.__name__):
@@ -193,6 +193,19 @@ class MskIamTest(unittest.TestCase):
                 self.assertIn("after the rotation", consumer.communicate(timeout=90)[0])
             finally:
                 consumer.kill()
+
+    def refuse_a_running_consumer(self) -> None:
+        """The broker's message quotes the token, and librdkafka truncates that message."""
+        self.shorten_lifetimes("replaced")
+        self.write("client", IAM_FILE)
+        with subprocess.Popen([*COMMAND, "consume", "events"], stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as consumer:
+            try:
+                self.wait_for_new_keys("replaced", 3)
+                self.instance.role = Role(self.other_account, "instance")
+                self.outputs.append(consumer.communicate(timeout=90)[1])
+            finally:
+                consumer.kill()
+        self.assertIn("Access denied for ...", self.outputs[-1])
 
     def copy_during_rotation(self) -> None:
         self.shorten_lifetimes("node")

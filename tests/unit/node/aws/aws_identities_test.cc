@@ -17,6 +17,10 @@ struct IdentitiesFixture final : Clock {
   [[nodiscard]] MonotonicTime now() const override { return MonotonicTime(elapsed.load()); }
   [[nodiscard]] TimestampMs wall_now() const override { return TimestampMs(0); }
 
+  static std::string variable(const std::string& name) {
+    return name.find("ACCESS_KEY") != std::string::npos ? "OWN" : "";
+  }
+
   Result<web::UrlResponse> respond() {
     sts_is_called.set();
     sts_responds.wait();
@@ -44,10 +48,7 @@ struct IdentitiesFixture final : Clock {
   Event sts_is_called;
   Event sts_responds;
   std::unique_ptr<AwsIdentities> identities = std::make_unique<AwsIdentities>(
-      aws::CredentialContext{[](const std::string& name) {
-                               return name.find("ACCESS_KEY") != std::string::npos ? "OWN" : "";
-                             },
-                             [this](const web::UrlRequest&) { return respond(); }, ""},
+      aws::CredentialContext{variable, [this](const web::UrlRequest&) { return respond(); }, ""},
       *this);
 };
 
@@ -70,6 +71,16 @@ TEST_CASE("aws identities: a new connection does not get an old failure") {
   REQUIRE(f.wait_for(f.role).value().access_key_id == "ROLE");
 }
 
+TEST_CASE("aws identities: a failed renewal is the explanation of a refusal") {
+  IdentitiesFixture f;
+  f.sts_responds.set();
+  const aws::Refusal refusal{f.wait_for(f.role).value(), "Access denied"};
+  f.status = 503;
+  const auto explain = [&] { return f.identities->explain_refusal(f.role, refusal, f.now()); };
+  while (!explain()) std::this_thread::yield();
+  REQUIRE(explain().value().starts_with("the renewal has failed: cannot assume arn"));
+}
+
 TEST_CASE("aws identities: their number is limited, and unused ones make room") {
   IdentitiesFixture f;
   f.sts_responds.set();
@@ -82,6 +93,30 @@ TEST_CASE("aws identities: their number is limited, and unused ones make room") 
   REQUIRE(f.wait_for(options).has_value());
   f.elapsed = kAwsIdentityIdleTime;
   REQUIRE(f.wait_for(f.own, ErrorCode::kLimitReached).has_value());
+}
+
+TEST_CASE("aws identities: all fetches are cancelled before the first is awaited") {
+  const IdentitiesFixture f;
+  std::atomic<int> started = 0;
+  std::atomic<int> cancelled = 0;
+  std::atomic<int> ended_together = 0;
+  Event all_cancelled;
+  const auto fetch = [&](const web::UrlRequest& request) -> Result<web::UrlResponse> {
+    ++started;
+    while (!request.is_cancelled()) std::this_thread::yield();
+    if (++cancelled == 2) all_cancelled.set();
+    if (all_cancelled.wait_for(std::chrono::seconds(20))) ++ended_together;
+    return fail(ErrorCode::kIo, "cancelled");
+  };
+  {
+    AwsIdentities identities({IdentitiesFixture::variable, fetch, ""}, f);
+    for (const char* arn : {"first", "second"}) {
+      const AwsOptions options{.region = "eu-west-1", .role_arn = arn};
+      REQUIRE_ERROR(identities.credentials(options, f.now()), ErrorCode::kWouldBlock);
+    }
+    while (started < 2) std::this_thread::yield();
+  }
+  REQUIRE(ended_together == 2);
 }
 
 }  // namespace

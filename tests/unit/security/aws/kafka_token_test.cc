@@ -78,6 +78,15 @@ TEST_CASE("aws token: the role of the machine does not replace a profile") {
   REQUIRE(sts.requests.empty());
 }
 
+TEST_CASE("aws token: a web page in place of the metadata service is reported with its URL") {
+  FakeSts sts;
+  sts.variables = {{"AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://127.0.0.1"}};
+  sts.response = web::UrlResponse{200, "<html>\n</html>"};
+  const auto fetched = fetch_kafka_credentials({"eu-west-1"}, sts.context(), kNewYear2026);
+  REQUIRE_ERROR(fetched, ErrorCode::kMalformed);
+  REQUIRE(absl::StrContains(fetched.error().message, "/api/token: the response is not a token"));
+}
+
 TEST_CASE("aws token: a bad response of STS is explained without secrets") {
   const auto [status, body, time, cause] =
       GENERATE(table<long, std::string, std::string, std::string>({
@@ -99,10 +108,19 @@ TEST_CASE("aws token: a bad response of STS is explained without secrets") {
   REQUIRE(!absl::StrContains(fetched.error().message, "hidden"));
 }
 
+TEST_CASE("aws token: a truncated or an earlier token is removed from a message") {
+  const Credentials credentials{"ID", "key", "hidden"};
+  const std::string token = kafka_token({"eu-west-1"}, credentials, kNewYear2026);
+  const std::string earlier = kafka_token({"eu-west-1"}, {"OLD", "key", "old"}, kNewYear2026);
+  REQUIRE(without_secrets("'" + earlier + "' and " + token.substr(0, 300), credentials, token) ==
+          "'...' and ...");
+}
+
 TEST_CASE("aws token: a refusal is explained without STS too") {
   FakeSts sts;
   const std::string cause =
-      explain_refusal({"eu-west-1"}, {"ID", "key", "", kNewYear2026}, sts.context(), kNewYear2026);
+      explain_refusal({"eu-west-1"}, {{"ID", "key", "", kNewYear2026}, "Access denied"},
+                      sts.context(), kNewYear2026);
   for (const char* part : {"have expired", "no route", "is in eu-west-1"})
     REQUIRE(absl::StrContains(cause, part));
 }
