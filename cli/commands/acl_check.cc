@@ -119,6 +119,10 @@ std::string flags_for(const AccessQuery& query) {
 
 /// The hint after a denial: how to delete the deny ACL, or which ACL to add.
 std::string advice_for(const AccessQuery& query, const Verdict& verdict) {
+  if (!query.principal.starts_with("User:"))
+    return fmt::format(
+        "no client has that principal; for a user whose name has a colon, write 'User:{}'",
+        query.principal);
   const auto operation = word_of(operation_words(), query.operation);
   if (verdict.acl) return "that deny ACL overrides every allow ACL; millrace acl delete removes it";
   return fmt::format(

@@ -337,6 +337,12 @@ std::optional<std::string> ineffective_acl_warning(const AclEntry& acl, std::str
   if (!acl.principal.starts_with("User:") || acl.principal.starts_with("User: "))
     return fmt::format("'{}' matches no client: their principals are exactly User:NAME",
                        acl.principal);
+  // The subject of a wildcard certificate, such as CN=*.example.com, does have an asterisk.
+  if (acl.principal != "User:*" && acl.principal.find('*') != std::string::npos &&
+      acl.principal.find("=*.") == std::string::npos) {
+    return fmt::format("* is an ordinary character in '{}': name each user, or all with User:*",
+                       acl.principal);
+  }
   const bool is_for_all = acl.resource_name == "*" && acl.pattern_type == kLiteralPattern;
   if (!is_for_all && acl.resource_name.find_first_of("*,") != std::string::npos) {
     return fmt::format("* and comma are ordinary characters in '{}': {} without *",

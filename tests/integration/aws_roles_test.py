@@ -153,6 +153,17 @@ class RolesTest(unittest.TestCase):
         self.assertEqual(self.produce(namesake), "")
         self.assertEqual(self.produce(None, **self.sts.new_session(shop).key.environment()), "")
 
+    def test_a_principal_that_matches_no_role_is_reported(self) -> None:
+        def acl(*arguments: str) -> str:
+            done = harness.run([harness.BIN / "millrace", "--command-config", "admin.properties", "acl", *arguments], check=False)
+            return str(done.stdout + done.stderr)
+        shop = Role(self.first, "shop")
+        self.assertIn(f"write 'User:{shop.arn}'", acl("check", shop.arn, "write", "topic", "orders"))
+        self.assertIn("* is an ordinary character", acl("create", "--deny-principal", f"User:arn:aws:iam::{self.first.account}:*", "--topic", "orders"))
+        self.assertEqual(self.produce(shop), "")
+        for principal in ("*", "CN=*.example.com"):
+            self.assertNotIn("warning", acl("create", "--deny-principal", principal, "--topic", "notes"))
+
     def test_each_error_names_its_cause(self) -> None:
         shop = Role(self.first, "shop")
 
@@ -174,9 +185,12 @@ class RolesTest(unittest.TestCase):
             ("the token's subject", self.produce(Role(self.first, "shop", subject="admin"))),
             ("the token's audience", self.produce(shop, "region=eu-west-1,audience=staging")),
         ]
+        hints = {"from the future": "check the clock", "has expired": "check the clock", "the token's subject": "check that the issuer's subject.prefix",
+                 "the token's issuer": "trusts the issuer", "the token's audience": "trusts the issuer"}
         for cause, error in errors:
             with self.subTest(cause):
                 self.assertIn(cause, error)
+                self.assertEqual({hint for hint in hints.values() if hint in error}, {hints[cause]} if cause in hints else set(), error)
                 self.assertIn(f"`{cause}`", (harness.ROOT / PAGE).read_text())
         self.assertEqual(admin("consume", "orders", "--offset", "start", "--exit-at-end"), "")
 
