@@ -48,9 +48,9 @@ class Soak:
             seed += SEEDS_PER_ROUND
         return True
 
-    def chaos(self) -> bool:
+    def run_with_fresh_seed(self, *command: str) -> bool:
         return (ci.fetch_clients() and commands.build("release", ["millraced", "millrace"])
-                and commands.run(["tests/chaos/chaos.py", "run", "--seed", str(int(time.time())), "--minutes", str(self.minutes)]))
+                and commands.run([*command, "--seed", str(int(time.time())), "--minutes", str(self.minutes)]))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -71,7 +71,9 @@ PARTS = {
     "bench": Part("every benchmark produces its figures", lambda soak: soak.labelled("bench")),
     "fuzz": Part("the fuzzers", lambda soak: fuzz.fuzz(soak.minutes, fuzz.fuzzers()), takes_minutes=True),
     "seeds": Part("the simulators with fresh seeds, and kill -9 at random moments", Soak.seeds, takes_minutes=True),
-    "chaos": Part("a real cluster under a fresh schedule of faults", Soak.chaos, takes_minutes=True),
+    "chaos": Part("a real cluster under a fresh schedule of faults", lambda soak: soak.run_with_fresh_seed("tests/chaos/chaos.py", "run"), takes_minutes=True),
+    "production": Part("all features together on six nodes under faults, and a restore from the bucket",
+                       lambda soak: soak.run_with_fresh_seed("tests/chaos/production.py"), takes_minutes=True),
 }
 
 

@@ -8,6 +8,7 @@ import unittest
 import confluent_kafka
 import harness
 from harness.quorum_cluster import QuorumCluster
+from peers import client_settings
 
 TOPIC = "overwritten"
 KEYS = 12
@@ -26,7 +27,7 @@ class Overwriter:
     def __init__(self, test: unittest.TestCase, cluster: QuorumCluster) -> None:
         self.test, self.cluster = test, cluster
         cluster.millrace(cluster.addresses(), "topic", "create", TOPIC, "-p", "3", "-r", "3", *(f"--config={each}" for each in CONFIGS))
-        self.common = {"bootstrap.servers": cluster.addresses(), "reconnect.backoff.max.ms": 500, "log_level": 0}
+        self.common = {"bootstrap.servers": cluster.addresses(), "reconnect.backoff.max.ms": 500, "log_level": 0, **client_settings.inherited()}
         self.committed = 0  # the number of the last transaction whose commit was acknowledged
         self.asked = 0  # the number of the last transaction whose commit was sent
         self.stopping = threading.Event()
@@ -92,7 +93,7 @@ class Overwriter:
 
     def records(self, isolation: str) -> list[tuple[int, int]]:
         printed = harness.run(["kcat", "-C", "-b", self.cluster.addresses(), "-t", TOPIC, "-e", "-q", "-f", "%k %s\n",
-                               "-X", f"isolation.level={isolation}"]).stdout
+                               "-X", f"isolation.level={isolation}", *(f"-X{name}={value}" for name, value in client_settings.inherited().items())]).stdout
         return [(int(key), int(value)) for key, value in map(str.split, printed.splitlines())]
 
     def check(self) -> None:

@@ -181,10 +181,13 @@ class S3Server(LoopbackServer):
         file.unlink(missing_ok=True)
         return Response(204)
 
+    def keys_below(self, prefix):
+        stored = (urllib.parse.unquote(name) for name in os.listdir(self.folder) if not name.startswith("#"))
+        return sorted(key for key in stored if key.startswith(prefix))
+
     def list_objects(self, query):
         after = base64.b64decode(query.get("continuation-token", "")).decode()
-        stored = (urllib.parse.unquote(name) for name in os.listdir(self.folder) if not name.startswith("#"))
-        keys = sorted(key for key in stored if key.startswith(query.get("prefix", "")) and key > after)
+        keys = [key for key in self.keys_below(query.get("prefix", "")) if key > after]
         page = keys[:PAGE_KEYS]
         text = xml(EncodingType="url", IsTruncated=str(page != keys).lower())
         if page != keys:

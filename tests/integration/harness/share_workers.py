@@ -10,6 +10,7 @@ import confluent_kafka
 import harness
 from harness import java_peers
 from harness.members import PEERS
+from peers import client_settings
 
 PARTITIONS = 3
 DELIVERY_LIMIT = 5
@@ -26,10 +27,12 @@ def worker_command(client):
 class Jobs(threading.Thread):
     """Writes jobs until finish(), and remembers the value at each partition and offset."""
 
-    def __init__(self, test, cluster, topic):
+    def __init__(self, test, cluster, topic, pause_seconds=0.02):
         super().__init__(daemon=True)
+        self.pause_seconds = pause_seconds
         self.topic, self.values, self.stopped = topic, {}, threading.Event()
-        self.producer = confluent_kafka.Producer({"bootstrap.servers": cluster.addresses(), "enable.idempotence": True, "log_level": 0})
+        self.producer = confluent_kafka.Producer({"bootstrap.servers": cluster.addresses(), "enable.idempotence": True, "log_level": 0,
+                                                  **client_settings.inherited()})
         test.addCleanup(self.stopped.set)
         self.start()
 
@@ -39,7 +42,7 @@ class Jobs(threading.Thread):
 
     def run(self):
         for number in itertools.count():
-            if self.stopped.wait(0.02):
+            if self.stopped.wait(self.pause_seconds):
                 return
             value = {7: "reject", 11: "release"}.get(number % 20, "accept")
             self.producer.produce(self.topic, value, partition=number % PARTITIONS, on_delivery=self.on_delivery)

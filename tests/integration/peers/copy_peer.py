@@ -7,6 +7,7 @@ import itertools
 import signal
 import sys
 
+import client_settings
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
 
 
@@ -17,7 +18,7 @@ def rewind(consumer):
 
 
 def main(address, name, topic="in", records="51"):
-    common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000}
+    common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000, **client_settings.inherited()}
     producer = Producer({**common, "transactional.id": name, "transaction.timeout.ms": 10_000})
     producer.init_transactions(30)
     consumer = Consumer({**common, "group.id": name, "group.instance.id": name, "auto.offset.reset": "earliest",

@@ -11,6 +11,7 @@ import random
 import sys
 import threading
 
+import client_settings
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 ADDRESS, TOPIC = sys.argv[1:3]
@@ -25,10 +26,10 @@ def report(error: KafkaError | None, message) -> None:
 
 def write(number: int) -> None:
     partition = number % 2
-    consumer = Consumer({"bootstrap.servers": ADDRESS, "group.id": "unused", "enable.auto.commit": False})
+    consumer = Consumer({"bootstrap.servers": ADDRESS, "group.id": "unused", "enable.auto.commit": False, **client_settings.inherited()})
     consumer.assign([TopicPartition(TOPIC, partition, 0)])
     producer = Producer({"bootstrap.servers": ADDRESS, "linger.ms": 0, "enable.idempotence": number % 3 == 0,
-                         "compression.type": "zstd" if number % 4 < 2 else "none"})
+                         "compression.type": "zstd" if number % 4 < 2 else "none", **client_settings.inherited()})
     counters: dict[str, int] = {}
     read_to = -1
     for attempt in itertools.count():

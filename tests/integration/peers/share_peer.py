@@ -9,6 +9,7 @@ import signal
 import sys
 import threading
 
+import client_settings
 import confluent_kafka
 from confluent_kafka import AcknowledgeType
 
@@ -23,7 +24,8 @@ def note(event: str, record: confluent_kafka.Message) -> None:
 def main(addresses: str, group: str, topic: str) -> None:
     stopped = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stopped.set())
-    consumer = confluent_kafka.ShareConsumer({"bootstrap.servers": addresses, "group.id": group, "share.acknowledgement.mode": "explicit"})
+    consumer = confluent_kafka.ShareConsumer({"bootstrap.servers": addresses, "group.id": group, "share.acknowledgement.mode": "explicit",
+                                              **client_settings.inherited()})
     consumer.subscribe([topic])
     while not stopped.is_set():
         records = [(each, TYPES.get(each.value(), AcknowledgeType.ACCEPT)) for each in consumer.poll(0.2)]

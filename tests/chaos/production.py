@@ -1,0 +1,226 @@
+#!/usr/bin/python3
+"""Runs all features together on six nodes in three zones, under a seeded schedule of faults. Then it restores a new cluster from the bucket,
+and compares it with the old one.
+
+It extends a run of chaos.py, and needs root too. The faults come one at a time, so that a stall has one cause. The nodes of the third zone
+restart only once, early, so that a leak shows. --dir also gets resources.jsonl, with samples of each node.
+"""
+
+import argparse
+import collections
+import contextlib
+import os
+import pathlib
+import random
+import shutil
+import signal
+import time
+import traceback
+import zlib
+
+import chaos  # sets the path of the other modules
+
+# isort: split
+import bounded_faults
+import bucket_process
+import node_resources
+import production_clients
+import production_load
+from confluent_kafka import ConsumerGroupTopicPartitions
+from confluent_kafka.admin import AdminClient
+from harness import overwriter
+from harness.securing import AUTHORIZER
+from harness.tls_files import Security
+
+MEMORY_BYTES = 512_000_000
+PASSWORD = "made-up"
+CHAOS_FAULTS = ("kill", "pause", "replace_disk", "hung_volume", "packet_loss", "transfer", "demote", "crash_member", "crash_copier")
+ZONE_FAULTS = ("zone_vanishes", "zone_cut", "zone_cut_outgoing", "zone_cut_incoming", "spike", "slow_zone")
+# One round of the schedule, which shuffles it.
+ROUND = (*CHAOS_FAULTS, *ZONE_FAULTS, *bucket_process.FAULTS, "move", "kill_zone", "kill", "zone_vanishes")
+# What takes days by default takes minutes, so that its sizes level off within a run.
+SHORT_LIVES = {"producer.id.expiration.ms": 600_000, "transactional.id.expiration.ms": 600_000, "offsets.retention.minutes": 10,
+               "offsets.retention.check.interval.ms": 60_000, "log.cleaner.delete.retention.ms": 300_000, "log.roll.ms": 600_000,
+               "log.local.retention.ms": 600_000, "log.retention.check.interval.ms": 30_000, "log.cleaner.backoff.ms": 2000,
+               "millrace.backup.interval.ms": 300_000, "millrace.backup.keep.ms": 900_000}
+
+
+class ProductionRun(chaos.Run):
+    RATE = 12
+
+    def __init__(self, options):
+        super().__init__(options)
+        self.is_tiered, self.targets = True, [node for node in self.nodes if node.rack != "rack-3"]
+        self.cluster = production_load.ClusterHandle(self.servers, self.directory)
+
+    def prepare_clients(self):
+        """The administrator is in the nodes' files. The applications' user is in the metadata, so a restore has to bring it back."""
+        tls = self.directory / "listener"
+        chaos.sh(f"{self.millrace} tls init-ca --dir $TLS && {self.millrace} tls issue --node 1 --cluster-id any --dir $TLS $HOSTS"
+                 " && cat $TLS/node-1.key $TLS/node-1.crt > $TLS/store.pem", TLS=tls, HOSTS=" ".join(f"--host {node.address}" for node in self.nodes))
+        os.environ["MILLRACE_COMMAND_CONFIG"] = Security(tls / "ca.crt", login=("PLAIN", "admin", PASSWORD)).properties(tls / "admin.properties")
+        return Security(tls / "ca.crt", login=("SCRAM-SHA-512", "app", PASSWORD)).librdkafka()
+
+    def settings_of(self, node):
+        return super().settings_of(node) | SHORT_LIVES | {
+            "listeners": f"SASL_SSL://{node.kafka},CONTROLLER://{node.peer}", "ssl.keystore.location": self.directory / "listener/store.pem",
+            "sasl.enabled.mechanisms": "PLAIN,SCRAM-SHA-512", "authorizer.class.name": AUTHORIZER, "super.users": "User:admin",
+            "sasl.jaas.config": f'org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="{PASSWORD}";',
+            "millrace.memory.bytes": MEMORY_BYTES, "millrace.mirror.sources.dir": self.directory}
+
+    def form(self):
+        super().form()
+        chaos.sh(f"echo {PASSWORD} | {self.millrace} user create app --password-file -")
+        self.cluster.run("acl create --allow-principal app --topic * --group * --transactional-id *")
+        self.cluster.run("quota set --default-client-id producer_byte_rate=50MB consumer_byte_rate=200MB request_percentage=100")
+        self.cluster.run("backup enable")
+
+    def administer(self, made):
+        """The load's short jobs create the topics here, and delete them too."""
+
+    def restart(self, nodes, how, seconds):
+        with contextlib.ExitStack() as locks:
+            for node in nodes:
+                locks.enter_context(node.lock)
+                node.process.send_signal(how)
+            chaos.wait(self.look, seconds)
+            self.start(nodes)
+
+    def inflict(self, kind, dice):
+        if kind in CHAOS_FAULTS:
+            return super().inflict(kind, dice)
+        node, seconds = dice.choice(self.nodes if kind in ZONE_FAULTS else self.targets), dice.uniform(10, 45)
+        self.note(f"{kind} begins: {node.rack}, {seconds:.1f} s")
+        if kind == "rolling_restart":
+            for each in self.nodes:
+                self.restart([each], signal.SIGTERM, 0)
+                self.expect_health(f"the restart of node {each.number}")
+        elif kind == "move":
+            for topic in ("events", "orders-0", overwriter.TOPIC, "counters", "queue", "mirrored"):
+                one_in_each_zone = ",".join(str(dice.choice(self.nodes[zone::3]).number) for zone in dice.sample(range(3), 3))
+                self.cluster.run(f"partition move {topic} {dice.randrange(2)} --replicas {one_in_each_zone}")
+        elif kind in bucket_process.FAULTS:
+            with self.bucket.fault(kind):
+                chaos.wait(self.look, 2 * seconds)
+        elif kind == "kill_zone":
+            self.restart([each for each in self.nodes if each.rack == node.rack], signal.SIGKILL, seconds)
+        else:
+            fault = bounded_faults.FAULTS[kind]
+            with fault.begin(bounded_faults.Target(node, node, self.nodes)):
+                chaos.wait(self.look, fault.seconds if fault.is_brief else seconds)
+        self.note(f"{kind} ends")
+
+    def schedule(self, dice):
+        if not self.options.faults:
+            yield "rolling_restart"
+        kinds = self.options.faults or ROUND
+        while True:
+            yield from dice.sample(kinds, len(kinds))
+
+    def inflict_and_recover(self, kind, dice):
+        """Notes the longest time from a send to its acknowledgement."""
+        first = len(self.history.acknowledged)
+        self.inflict(kind, dice)
+        self.expect_health(kind)
+        chaos.wait(self.look, dice.uniform(15, 45))
+        seconds = max(acknowledged - given for *_, given, acknowledged in self.history.acknowledged[first:])
+        self.note(f"{kind} has stalled a record for {seconds:.1f} s")
+        self.slowest[kind] = max(seconds, self.slowest.get(kind, 0))
+
+    def run_schedule(self):
+        dice, counts = random.Random(self.options.seed), collections.Counter()
+        load = production_load.Load(self.cluster, self.client, self.problem, self.options.partitions)
+        sampler = node_resources.Sampler(self.nodes, self.directory / "resources.jsonl")
+        sampler.start()
+        end, kinds = time.monotonic() + self.options.minutes * 60, self.schedule(dice)
+        chaos.wait(self.look, 30)
+        while time.monotonic() < end:
+            counts[kind := next(kinds)] += 1
+            self.inflict_and_recover(kind, random.Random(dice.random()))
+        self.report_resources(sampler.finish())
+        for check in load.checks(counts.total()):
+            self.attempt(check)
+        print(*(f"{name}={count}" for name, count in load.totals().items()), flush=True)
+        return counts
+
+    def report_resources(self, highest):
+        print(f"The highest value on a node, in each of {node_resources.PERIODS} periods:")
+        for name, values in highest.items():
+            if max(values) >= 0.05:
+                print(f"{name:28}", *(f"{value:8.1f}" for value in values), flush=True)
+        if max(highest["peak resident MB"]) * 1e6 > MEMORY_BYTES:
+            self.problem("a node has exceeded its memory limit")
+
+    def attempt(self, check):
+        """A failed check does not prevent the others, because a run takes long."""
+        self.note(f"{check.__qualname__} begins")
+        try:
+            check()
+        except Exception:
+            self.problem(traceback.format_exc()[-3000:])
+
+    def contents(self):
+        """Returns all that a restore has to bring back. A partition stands as a checksum, and a compacted topic as its last values."""
+        admin, found = AdminClient(self.client), {"topics, ACLs and quotas": self.cluster.run("export")}
+        topics = admin.list_topics(timeout=30).topics
+        partitions = [(name, number) for name, topic in topics.items() if not name.startswith("__") for number in topic.partitions]
+        for record in production_clients.all_records(self.client, partitions):
+            partition = production_clients.partition_of(record)
+            fields = record.offset(), record.timestamp(), record.key(), record.value(), record.headers()
+            if record.topic() == overwriter.TOPIC:
+                found[partition, record.key()] = fields
+            else:
+                found[partition] = zlib.crc32(repr(fields).encode(), found.get(partition, 0))
+        for group in ("workers", "analysts", chaos.COPY):
+            offsets = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group].result().topic_partitions
+            assert offsets, f"group {group} has no offsets"
+            found |= {(group, each.topic, each.partition): each.offset for each in offsets}
+        return found
+
+    def restore_and_compare(self):
+        self.cluster.run("backup now")
+        before, [status] = self.contents(), self.cluster.items(self.servers, "backup", "status")
+        for node in self.nodes:
+            node.process.kill()
+            node.process.wait()
+            shutil.rmtree(node.data)
+        shutil.rmtree(self.directory / "tls")
+        self.start_new_cluster()
+        chaos.sh(f"{self.millrace} backup restore -- {status['store']}")
+        self.note("the cluster is restored")
+        self.expect_health("the restore")
+        after = self.contents()
+        differing = [(name, before.get(name), after.get(name)) for name in before | after if before.get(name) != after.get(name)]
+        assert not differing, f"the restored cluster differs in {len(differing)} items: {differing[:5]}"
+        print(f"the restored cluster equals the old one in {len(before)} items", flush=True)
+
+    def go(self):
+        with contextlib.ExitStack() as limits:
+            for node in self.nodes:
+                limits.enter_context(node_resources.memory_limit(node, MEMORY_BYTES))
+            summary = super().go()
+            self.attempt(self.restore_and_compare)
+            return summary
+
+
+def fault_kinds(text):
+    known = {*ROUND, "rolling_restart"}
+    if not set(text.split(",")) <= known:
+        raise argparse.ArgumentTypeError(f"the kinds are {', '.join(sorted(known))}")
+    return text.split(",")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--minutes", type=float, default=90)
+    parser.add_argument("--partitions", type=int, default=2000)
+    parser.add_argument("--faults", type=fault_kinds, help="only these kinds, with commas between")
+    parser.add_argument("--dir", type=pathlib.Path, default=chaos.ROOT / ".local" / "production")
+    parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)
+    parser.set_defaults(nodes=6)
+    chaos.exit_with_verdict(chaos.run_in_namespaces(ProductionRun, parser.parse_args()))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,217 @@
+"""The applications of production.py. Each runs in a thread until it is stopped, and fails with an exception."""
+
+import collections
+import contextlib
+import itertools
+import json
+import random
+import threading
+import time
+import traceback
+import zlib
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer, TopicPartition
+from confluent_kafka.admin import AdminClient, NewTopic
+
+WAIT_SECONDS = 180
+BATCH_RECORDS = 5
+CODECS = ("none", "lz4", "zstd", "gzip", "snappy")
+
+
+def numbered_value(partition, number):
+    sku = zlib.crc32(f"{partition}{number}".encode())
+    return json.dumps({"number": number, "items": [{"sku": sku * item % 10**9, "state": "packed"} for item in range(8)]}).encode()
+
+
+def number_in(record):
+    number = json.loads(record.value())["number"]
+    assert record.value() == numbered_value(partition_of(record), number), f"{partition_of(record)}@{record.offset()} has changed"
+    return number
+
+
+def partition_of(record):
+    return record.topic(), record.partition()
+
+
+def all_records(client, partitions):
+    """Yields the committed records of the partitions."""
+    settings = client | {"group.id": "none", "enable.auto.commit": False, "enable.partition.eof": True, "check.crcs": True}
+    with contextlib.closing(Consumer(settings)) as consumer:
+        consumer.assign([TopicPartition(*each, OFFSET_BEGINNING) for each in partitions])
+        unread = set(partitions)
+        while unread:
+            record = consumer.poll(WAIT_SECONDS)
+            assert record is not None, f"{len(unread)} partitions cannot be read to their ends, among them {min(unread)}"
+            if not record.error():
+                yield record
+            elif record.error().code() == KafkaError._PARTITION_EOF:
+                unread.discard(partition_of(record))
+
+
+class Application(threading.Thread):
+    def __init__(self, client, report):
+        """`report` gets the text of a failure."""
+        super().__init__(daemon=True)
+        self.client, self.report, self.stopping = client, report, threading.Event()
+
+    def run(self):
+        try:
+            self.work()
+        except Exception:
+            self.report(f"{type(self).__name__}: {traceback.format_exc()}")
+
+    def lasts(self, seconds):
+        """Returns a function that is true for this long, or until the application is stopped."""
+        end = time.monotonic() + seconds
+        return lambda: time.monotonic() < end and not self.stopping.is_set()
+
+    def stop(self):
+        self.stopping.set()
+        self.join(WAIT_SECONDS)
+        assert not self.is_alive(), f"a {type(self).__name__} hangs"
+
+
+class NumberWriter(Application):
+    """Writes to the partitions in turn. Each record has its own offset as its number. Each producer lives for a minute."""
+
+    def __init__(self, client, report, partitions, records_per_second):
+        super().__init__(client, report)
+        self.ends, self.records_per_second = dict.fromkeys(partitions, 0), records_per_second
+
+    def on_delivery(self, error, record):
+        assert error is None, f"{partition_of(record)}: {error}"
+
+    def work(self):
+        turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
+        while not self.stopping.is_set():
+            producer = Producer(self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000})
+            is_alive = self.lasts(60)
+            while is_alive():
+                for partition in itertools.islice(turns, self.records_per_second // 5):
+                    producer.produce(partition[0], numbered_value(partition, self.ends[partition]), partition=partition[1], on_delivery=self.on_delivery)
+                    self.ends[partition] += 1
+                producer.poll(0)
+                self.stopping.wait(0.2)
+            assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
+
+    def check(self, client):
+        """The client's cluster has each record once."""
+        ends = collections.Counter()
+        for record in all_records(client, self.ends):
+            partition = partition_of(record)
+            assert number_in(record) == record.offset() == ends[partition], f"{partition}@{record.offset()} has record {number_in(record)}"
+            ends[partition] += 1
+        assert ends == collections.Counter(self.ends), f"records are lost: {collections.Counter(self.ends) - ends}"
+
+
+class GroupProgress:
+    """What the members of one group have read and committed of a NumberWriter's records."""
+
+    def __init__(self):
+        self.read, self.committed, self.lock = collections.Counter(), collections.Counter(), threading.Lock()
+
+    def on_read(self, partition, offset, committed_before_assignment):
+        with self.lock:
+            assert offset <= self.read[partition], f"the group skips from {self.read[partition]} to {offset} in {partition}"
+            assert offset >= committed_before_assignment, f"the group reads {partition}@{offset} after it has committed {committed_before_assignment}"
+            self.read[partition] = max(self.read[partition], offset + 1)
+
+
+class GroupMember(Application):
+    """A member with group.protocol=consumer, which a new one replaces every few minutes."""
+
+    def __init__(self, client, report, pattern, progress):
+        super().__init__(client, report)
+        self.pattern, self.progress, self.floors = pattern, progress, {}
+
+    def on_assign(self, _, assigned):
+        self.floors |= {(each.topic, each.partition): self.progress.committed[each.topic, each.partition] for each in assigned}
+
+    def on_commit(self, error, offsets):
+        for each in offsets:
+            if error is None and each.error is None and each.offset >= 0:
+                self.progress.committed[each.topic, each.partition] = each.offset
+
+    def work(self):
+        settings = self.client | {"group.id": "analysts", "group.protocol": "consumer", "auto.offset.reset": "earliest", "on_commit": self.on_commit,
+                                  "fetch.min.bytes": 100_000, "fetch.wait.max.ms": 1000, "socket.timeout.ms": 15_000}
+        while not self.stopping.is_set():
+            with contextlib.closing(Consumer(settings)) as consumer:
+                consumer.subscribe([self.pattern], on_assign=self.on_assign)
+                is_alive = self.lasts(random.uniform(60, 300))
+                while is_alive():
+                    if (record := consumer.poll(0.5)) is not None and not record.error():
+                        self.progress.on_read(partition_of(record), number_in(record), self.floors[partition_of(record)])
+
+
+class ShortJobs(Application):
+    """Each job has its own topic, transactional id and group. Its topic is deleted a few jobs later; the others have to expire."""
+
+    KEPT_TOPICS = 5
+    VALUES = [str(number).encode() for number in range(20)]
+    completed = 0
+
+    def run_job(self, name):
+        producer = Producer(self.client | {"transactional.id": name})
+        producer.init_transactions(30)
+        producer.begin_transaction()
+        for value in self.VALUES:
+            producer.produce(name, value, partition=0)
+        producer.commit_transaction(30)
+        settings = {"group.id": name, "group.protocol": random.choice(["classic", "consumer"]), "auto.offset.reset": "earliest"}
+        with contextlib.closing(Consumer(self.client | settings)) as consumer:
+            consumer.subscribe([name])
+            read = {}
+            while len(read) < len(self.VALUES):
+                record = consumer.poll(WAIT_SECONDS)
+                assert record is not None, f"group {name} gets only {len(read)} records"
+                if not record.error():
+                    read[record.offset()] = record.value()
+        assert list(read.values()) == self.VALUES, f"{name} has {read}"
+        self.completed += 1
+
+    def work(self):
+        admin = AdminClient(self.client)
+        for name in (f"job-{number:06}" for number in itertools.count()):
+            with contextlib.suppress(KafkaException):  # a job may fail during a fault
+                admin.create_topics([NewTopic(name, 2, 3)])[name].result()
+                self.run_job(name)
+                for old in sorted(each for each in admin.list_topics(timeout=30).topics if each.startswith("job-"))[:-self.KEPT_TOPICS]:
+                    admin.delete_topics([old])[old].result()
+            if self.stopping.wait(5):
+                break
+        assert self.completed, "no job was completed"
+
+
+class GreedyWriter(Application):
+    """Writes as fast as its quota allows, and also tries a topic that an ACL denies."""
+
+    NAME = "greedy"  # of the topic and the client
+    DENIED_TOPIC = "denied"
+    QUOTA = 100_000
+    RECORD_BYTES = 20_000
+    acknowledged = denied = 0
+
+    def on_delivery(self, error, _):
+        self.acknowledged += error is None
+
+    def try_denied_topic(self):
+        errors, producer = [], Producer(self.client | {"log_level": 0})
+        with contextlib.suppress(KafkaException):
+            producer.produce(self.DENIED_TOPIC, b"", on_delivery=lambda error, _: errors.append(error))
+        producer.flush(5)
+        assert all(errors), "a denied record is acknowledged"
+        self.denied += sum(error.code() == KafkaError.TOPIC_AUTHORIZATION_FAILED for error in errors)
+
+    def work(self):
+        began, producer = time.monotonic(), Producer(self.client | {"client.id": self.NAME})
+        while not self.stopping.is_set():
+            self.try_denied_topic()
+            is_due = self.lasts(20)
+            while is_due():
+                producer.produce(self.NAME, random.randbytes(self.RECORD_BYTES), on_delivery=self.on_delivery)
+                producer.flush(5)
+        rate = self.acknowledged * self.RECORD_BYTES / (time.monotonic() - began)
+        # Faults stall the producer, and each new leader allows a burst.
+        assert self.QUOTA / 4 < rate < 2 * self.QUOTA, f"{rate:.0f} bytes a second with a quota of {self.QUOTA}"
+        assert self.denied, "no record was denied"

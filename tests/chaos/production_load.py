@@ -1,0 +1,110 @@
+"""The topics, rights and applications that production.py adds to those of chaos.py."""
+
+import subprocess
+import unittest
+
+import cluster as local
+import harness
+import production_clients as clients
+from harness import counter_writers, mirrors, overwriter, share_workers, zone_network
+from harness.quorum_cluster import QuorumCluster
+
+PARTITIONS_PER_TOPIC = 50
+RECORDS_PER_SECOND = 200
+
+
+class ClusterHandle:
+    """What the harness's applications use of a QuorumCluster."""
+
+    millrace, items = staticmethod(QuorumCluster.millrace), QuorumCluster.items
+
+    def __init__(self, servers, directory):
+        self.servers, self.directory = servers, directory
+
+    def addresses(self):
+        return self.servers
+
+    def run(self, command):
+        return self.millrace(self.servers, *command.split(), "--timeout", "60s").stdout
+
+
+def start_mirror_source(directory):
+    """Returns the address of a single node on the clients' host, which no fault stops."""
+    node = local.Node(directory / "source", 1)
+    node.kafka = f"{zone_network.CLIENTS}:9092"
+    node.configure({}, [node], node.directory / "tls")
+    local.issue_certificates([node], node.directory / "tls", local.format_directories([node], directory / "source"))
+    local.wait_until_ready(node, node.start())
+    subprocess.run([local.BIN / "millrace", "-b", node.kafka, "topic", "create", "mirrored", "-p", "4"], env={}, check=True, capture_output=True)
+    mirrors.write_source_file(directory, "source", node.kafka)
+    return node.kafka
+
+
+class Load:
+    def __init__(self, cluster, client, report, partition_count):
+        self.cluster, self.client = cluster, client
+        topics = [f"orders-{number}" for number in range(max(1, partition_count // PARTITIONS_PER_TOPIC))]
+        source = start_mirror_source(cluster.directory)
+        self.create(topics)
+        self.progress = clients.GroupProgress()
+        partitions = [(topic, number) for topic in topics for number in range(PARTITIONS_PER_TOPIC)]
+        self.orders = clients.NumberWriter(client, report, partitions, RECORDS_PER_SECOND)
+        self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 50)
+        self.members = [clients.GroupMember(client | {"client.rack": rack}, report, "^orders-.*", self.progress) for rack in ("", "rack-2")]
+        self.short_jobs, self.greedy = clients.ShortJobs(client, report), clients.GreedyWriter(client, report)
+        for application in (self.orders, self.mirrored, self.short_jobs, self.greedy, *self.members):
+            application.start()
+        self.owner = unittest.TestCase()
+        self.jobs = share_workers.Jobs(self.owner, cluster, "queue", pause_seconds=0.2)
+        self.workers = share_workers.Workers(self.owner, cluster, "librdkafka", "queue", "queue")
+        self.workers.start()
+        self.workers.start()
+        self.counters = counter_writers.CounterWriters(self.owner, cluster, "counters", {"librdkafka": 4})
+        self.overwriter = overwriter.Overwriter(self.owner, cluster)
+
+    def create(self, topics):
+        greedy = clients.GreedyWriter
+        for number, topic in enumerate(topics):
+            self.cluster.run(f"topic create {topic} -p {PARTITIONS_PER_TOPIC} -c compression.type={'zstd' if number % 2 else 'producer'}")
+        for command in (f"topic create queue -p {share_workers.PARTITIONS}",
+                        "config set share.auto.offset.reset=earliest --group queue",
+                        "topic create counters -p 2 -c millrace.conditions=true",
+                        f"topic create {greedy.NAME} {greedy.DENIED_TOPIC} -p 1 -c retention.ms=600000 -c local.retention.ms=60000 -c segment.ms=60000",
+                        f"quota set --client-id {greedy.NAME} producer_byte_rate={greedy.QUOTA}",
+                        f"acl create --deny-principal app --operation write --topic {greedy.DENIED_TOPIC}",
+                        "mirror create source --topics mirrored"):
+            self.cluster.run(command)
+
+    def check_orders(self):
+        self.orders.stop()
+        self.orders.check(self.client)
+        harness.wait_until(lambda: all(self.progress.read[each] == end for each, end in self.orders.ends.items()),
+                           "the group to read all orders", clients.WAIT_SECONDS, pause=1)
+        for member in self.members:
+            member.stop()
+
+    def check_mirror(self):
+        self.mirrored.stop()
+        self.cluster.run("mirror promote source --yes")
+        self.mirrored.check(self.client)
+
+    def check_queue(self, faults):
+        self.jobs.finish()
+        self.workers.check(self.jobs.values, crashes=faults)  # a fault can lose a response with records
+
+    def check_greedy(self):
+        self.greedy.stop()
+        self.cluster.run(f"topic delete {self.greedy.NAME} --yes")  # retention would change it between a backup and its comparison
+
+    def check_compaction(self):
+        self.cluster.run("config set millrace.tier.upload.interval.ms=5000")  # compaction waits for the uploads
+        self.overwriter.check()
+
+    def checks(self, faults):
+        """Returns functions that each stop a part of the load, and raise an exception if its results are wrong."""
+        return [self.short_jobs.stop, self.check_greedy, self.counters.finish, self.check_mirror, lambda: self.check_queue(faults),
+                self.check_orders, self.check_compaction, self.owner.doCleanups]
+
+    def totals(self):
+        return {"orders": sum(self.orders.ends.values()), "mirrored": sum(self.mirrored.ends.values()), "queued": len(self.jobs.values),
+                "overwrites": self.overwriter.committed, "short_jobs": self.short_jobs.completed}
