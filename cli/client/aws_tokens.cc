@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "security/aws/kafka_token.h"
+#include "security/aws/service.h"
+#include "security/web/fetch_url.h"
 
 namespace millrace::cli {
 
@@ -14,6 +16,19 @@ namespace {
 constexpr std::chrono::milliseconds kAwsTokenLifetimeMin{2000};
 /// Within this time a failure is not tried again for the next bootstrap server.
 constexpr std::int64_t kAwsRetryDelayMs = 2000;
+/// For a request that AWS has throttled or could not serve. The delay grows with each attempt.
+constexpr int kAwsRequestAttempts = 3;
+constexpr absl::Duration kAwsRequestDelay = absl::Milliseconds(200);
+
+Result<web::UrlResponse> fetch_with_retries(const web::UrlRequest& request) {
+  for (int attempt = 1;; ++attempt) {
+    auto response = web::fetch_url(request);
+    if (!response || attempt == kAwsRequestAttempts ||
+        !aws::ServiceError::from(*response).is_transient())
+      return response;
+    absl::SleepFor(attempt * kAwsRequestDelay);
+  }
+}
 
 TimestampMs aws_time_now() {
   return TimestampMs(absl::ToUnixMillis(absl::Now()));
@@ -46,7 +61,9 @@ Answer<AccessToken> AwsTokens::token(const std::string& servers) {
 }
 
 void AwsTokens::renew(TimestampMs now) {
-  auto fetched = aws::fetch_kafka_credentials(options_, aws::process_context(), now);
+  aws::CredentialContext context = aws::process_context();
+  context.fetch = fetch_with_retries;
+  auto fetched = aws::fetch_kafka_credentials(options_, context, now);
   renew_at_ = TimestampMs(fetched ? now.value() + aws_token_lifetime(*fetched, now).count() / 2
                                   : aws_time_now().value() + kAwsRetryDelayMs);
   renewal_failure_ = fetched ? "" : fetched.error().message;

@@ -164,6 +164,10 @@ class RolesTest(unittest.TestCase):
         for principal in ("*", "CN=*.example.com"):
             self.assertNotIn("warning", acl("create", "--deny-principal", principal, "--topic", "notes"))
 
+    def test_the_command_tries_three_times_while_sts_is_unavailable(self) -> None:
+        self.assertEqual(self.produce(Role(self.first, "shop", unavailable_responses=2)), "")
+        self.assertIn("ServiceUnavailable", self.produce(Role(self.first, "shop", unavailable_responses=3)))
+
     def test_each_error_names_its_cause(self) -> None:
         shop = Role(self.first, "shop")
 

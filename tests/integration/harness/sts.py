@@ -60,6 +60,7 @@ class Role:
     name: str
     subject: str | None = None  # in place of the ARN
     refusal: str | None = None  # the error code for a correctly signed request
+    unavailable_responses: int = 0  # for so many of the next requests
     credential_seconds: int = 21600
     token_seconds: int | None = None  # in place of the requested duration, whose minimum is too long for a test
     clock_offset_seconds: int = 0  # of STS
@@ -117,6 +118,9 @@ class Sts(LoopbackServer):
             return error("InvalidAction", "Could not find the operation.", 400)
         if algorithm not in role.issuer.keys or "Audience.member.1" not in form or not 60 <= seconds <= 3600:
             return error("ValidationError", "Audience, SigningAlgorithm or DurationSeconds is invalid.", 400)
+        if role.unavailable_responses:
+            role.unavailable_responses -= 1
+            return error("ServiceUnavailable", "Try again", 503)
         if role.refusal:
             return error(role.refusal, f"{role.arn} cannot perform: sts:GetWebIdentityToken")
         expiration = now + (role.token_seconds or seconds)
