@@ -13,6 +13,7 @@
 #include "node/disk/watched_file_system.h"
 #include "node/loops/system_clock.h"
 #include "node/loops/threads.h"
+#include "node/memory/allocator.h"
 #include "node/partitions/open_directory.h"
 #include "node/tls/listener_tls.h"
 #include "node/writer/run_all.h"
@@ -198,6 +199,8 @@ Status Node::Impl::recover() {
                    store->open_all(*first_image, [this](std::size_t done, std::size_t all) {
                      report_progress(done, all);
                    }));
+  // The replay has read the whole journal into this thread's arena, which no later work reuses.
+  return_freed_memory();
   log_count = opened.log_count;
   if (config.memory_bytes < needed_memory_bytes(log_count)) {
     log_warn(

@@ -122,6 +122,16 @@ class MemoryTest(unittest.TestCase):
         self.assertLessEqual(harness.wait_until(lambda: used_for(node, "indexes"), "the indexes to be counted"), MIB // 2)
         self.assertEqual(node.millrace("consume", "t", "--partition", "7", "--offset", "start", "-e").stdout, "v\n" * 12_000 * TENTHS)
 
+    def test_a_start_after_a_crash_returns_the_memory_of_the_journal(self):
+        node = self.start({}, partitions=50)
+        client = self.connect(node)
+        for _ in range(40):
+            client.produce(produce_request("t", range(50), record_batch(1000)), in_flight=25)
+        node.kill()
+        node.start()
+        self.assertGreater(node.process_counter("status", "VmHWM"), 64 * MIB)
+        self.assertLess(node.process_counter("status", "RssAnon"), 24 * MIB)
+
     def test_a_flood_of_producers_leaves_a_busy_one_also_across_a_crash(self):
         node = self.start({"millrace.producers.bytes": 2 * MIB}, partitions=50)
         client = self.connect(node)
