@@ -33,8 +33,10 @@ std::string longest_ascii_word(std::string_view text) {
 // present for as long as the condition stays false. A match then needs one of the others.
 std::vector<std::string> required_words(const std::string& pattern) {
   re2::FilteredRE2 condition(kWordBytesMin);
-  int id = 0;
-  if (condition.Add(pattern, RE2::Quiet, &id) != RE2::NoError) return {};
+  // With a single pattern, RE2 can prune all inputs of an AND, which then never becomes true.
+  for (int copies = 0, id = 0; copies < 2; ++copies) {
+    if (condition.Add(pattern, RE2::Quiet, &id) != RE2::NoError) return {};
+  }
   std::vector<std::string> atoms;
   condition.Compile(&atoms);
   std::vector<int> present;

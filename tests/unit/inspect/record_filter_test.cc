@@ -106,4 +106,17 @@ TEST_CASE("a filter finds the same records as RE2 alone") {
   }
 }
 
+TEST_CASE("a filter finds an alternative whose words many others share") {
+  std::string pattern = "id.no";
+  for (const char letter : "abcdefghj"s) pattern += "|" + std::string(2, letter) + ".id.no.error";
+  REQUIRE(RecordFilter::create({{}, pattern})->matches(Record{.value = "id no"}));
+}
+
+TEST_CASE("required words are short, and a pattern with hundreds of texts has none") {
+  REQUIRE(required_words(repeated("a", 100)) == std::vector{repeated("a", 24)});
+  std::string pattern;
+  for (char letter = 'a'; letter <= 'z'; ++letter) pattern += letter + "[a-d][a-d]."s;
+  REQUIRE(required_words("order." + pattern).empty());
+}
+
 }  // namespace millrace::inspect

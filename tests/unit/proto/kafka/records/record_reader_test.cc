@@ -154,4 +154,27 @@ TEST_CASE("a body is unpacked into the caller's storage, or viewed where it is")
 }
 
 }  // namespace
+TEST_CASE("batch_body reuses its storage for batches of any size, and keeps to the limit") {
+  for (const auto codec :
+       {Compression::kGzip, Compression::kSnappy, Compression::kLz4, Compression::kZstd}) {
+    std::vector<std::uint8_t> storage;
+    const auto read = [&](std::size_t value_bytes, std::size_t limit_bytes) {
+      const std::string value(value_bytes, static_cast<char>(value_bytes));
+      BatchBuilder builder({.compression = codec});
+      builder.add(kNoTimestamp, std::nullopt, as_bytes(value));
+      const SharedBytes batch = builder.build();
+      const BatchHeader header = read_batch_header(batch.view());
+      const auto body = batch_body(header, batch.view(), limit_bytes, storage);
+      if (body) REQUIRE(read_all(header, *body).value().at(0).value == value);
+      return body.has_value();
+    };
+    REQUIRE(read(200'000, 1 << 20));
+    const void* const memory = storage.data();
+    REQUIRE(read(10, 1 << 20));
+    REQUIRE(read(50'000, 1 << 20));
+    REQUIRE(storage.data() == memory);
+    REQUIRE_FALSE(read(2000, 1000));
+  }
+}
+
 }  // namespace millrace::kafka
