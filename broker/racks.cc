@@ -1,5 +1,6 @@
 #include "broker/racks.h"
 
+#include "base/settings/replica_selector.h"
 #include "controller/metadata/version_feature.h"
 
 namespace millrace::broker {
@@ -12,8 +13,7 @@ Racks Racks::from(const controller::MetadataImage& image, const Settings& settin
   }
   racks.of_clients =
       parse_subnet_racks(settings.get_list(kClientRacksSetting)).value_or(SubnetRacks());
-  racks.has_selector = settings.text("replica.selector.class") ==
-                       "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+  racks.has_selector = settings.text("replica.selector.class") == kRackAwareSelector;
   racks.redirects_known_clients =
       !racks.of_clients.empty() && image.version_level() >= controller::kClientRacksVersion;
   return racks;

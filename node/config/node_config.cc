@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/settings/address_limit.h"
 #include "base/settings/listener_prefix.h"
+#include "base/settings/replica_selector.h"
 #include "node/config/access_policy.h"
 #include "node/config/bucket_settings.h"
 #include "node/config/memory_settings.h"
@@ -258,6 +259,15 @@ void fill_numbers(NodeConfig& config) {
   config.journal_bytes = 2 * number("millrace.journal.bytes");
 }
 
+void warn_of_unknown_selector(NodeConfig& config) {
+  const std::string selector = config.settings.text("replica.selector.class");
+  if (selector.empty() || selector == kRackAwareSelector) return;
+  config.warnings.push_back(
+      fmt::format("replica.selector.class has no effect with '{}', because Java code cannot run "
+                  "here; for reads from the client's rack, set it to {}",
+                  selector, kRackAwareSelector));
+}
+
 void warn_of_short_session(NodeConfig& config) {
   constexpr std::int64_t kSessionMsMin = 1000;
   if (config.settings.get_long("broker.session.timeout.ms") >= kSessionMsMin) return;
@@ -317,6 +327,7 @@ Result<NodeConfig> make_node_config(const std::vector<Property>& properties,
     config.warnings.push_back(std::move(warning));
   warn_of_skipped_address_limits(config, sources);
   warn_of_short_session(config);
+  warn_of_unknown_selector(config);
   config.log_level =
       parse_log_level(config.settings.text("millrace.log.level")).value_or(LogLevel::kInfo);
   fill_numbers(config);

@@ -36,6 +36,16 @@ TEST_CASE("a broker session that is too short for a lease is a warning") {
   REQUIRE(config->warnings.at(0).starts_with("broker.session.timeout.ms is below 1000"));
 }
 
+TEST_CASE("an unknown replica selector is a warning") {
+  const auto warnings = [](const std::string& name) {
+    return make_node_config({{"replica.selector.class", name, "--set"}}).value().warnings;
+  };
+  REQUIRE(warnings("RackAwareReplicaSelector")
+              .at(0)
+              .starts_with("replica.selector.class has no effect"));
+  REQUIRE(warnings("org.apache.kafka.common.replica.RackAwareReplicaSelector") == warnings(""));
+}
+
 TEST_CASE("later settings win, and what has no effect is a warning") {
   const auto config = make_node_config({{"node.id", "2", "f:1"},
                                         {"num.network.threads", "9", "f:2"},
