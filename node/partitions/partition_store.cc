@@ -20,18 +20,25 @@ constexpr const char* kNewDiskFile = "/.new-disk";
 /// A smaller index is not worth the syncs that would save it.
 constexpr std::uint64_t kRecoveredIndexBytesMin = 4 << 10;
 
-void report_lost(const AssignedPartitions& lost) {
+bool has_other_replicas(const controller::MetadataImage& image, const TopicPartitionId& id) {
+  const auto* partition = image.partition(id);
+  return partition != nullptr && partition->replicas.size() > 1;
+}
+
+void report_lost(const controller::MetadataImage& image, AssignedPartitions lost,
+                 bool is_new_disk) {
+  const auto is_expected = [&](const auto& each) {
+    return is_new_disk && has_other_replicas(image, each.id);
+  };
+  if (const auto count = std::erase_if(lost, is_expected); count > 0)
+    log_info("the disk is new: its replicas copy their records from the leaders",
+             {{"replicas", count}});
   for (const auto& each : lost) {
     log_error(
         "the directory of a partition has vanished or does not name its topic: the partition is "
         "offline",
         {{"topic", each.topic}, {"partition", each.id.partition.value()}});
   }
-}
-
-bool has_other_replicas(const controller::MetadataImage& image, const TopicPartitionId& id) {
-  const auto* partition = image.partition(id);
-  return partition != nullptr && partition->replicas.size() > 1;
 }
 
 }  // namespace
@@ -66,7 +73,6 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   auto assigned = assigned_partitions(image, options_.node_id, Offset(0));
   ASSIGN_OR_RETURN(const auto materialised,
                    directory_->materialise(assigned, image.end_offset().value() - 1));
-  report_lost(materialised.lost);
   for (const auto& path : materialised.strays) {
     log_warn(
         "the metadata does not assign this partition here: its data is kept aside; remove it with "
@@ -78,6 +84,7 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
              {{"reason", *fault}});
   }
   ASSIGN_OR_RETURN(const bool is_new_disk, files_.exists(directory_->path() + kNewDiskFile));
+  report_lost(image, materialised.lost, is_new_disk);
   Opened opened;
   for (const auto& each : materialised.lost) {
     const bool has_others = has_other_replicas(image, each.id);
