@@ -3,12 +3,13 @@
 and compares it with the old one.
 
 It extends a run of chaos.py, and needs root too. The faults come one at a time, so that a stall has one cause. The nodes of the third zone
-restart only once, early, so that a leak shows. --dir also gets resources.jsonl, with samples of each node.
+restart only once, after a sixth of the time, so that a leak shows. --dir also gets resources.jsonl, with samples of each node.
 """
 
 import argparse
 import collections
 import contextlib
+import math
 import os
 import pathlib
 import random
@@ -28,7 +29,6 @@ import production_clients
 import production_load
 from confluent_kafka import ConsumerGroupTopicPartitions
 from confluent_kafka.admin import AdminClient
-from harness import overwriter
 from harness.securing import AUTHORIZER
 from harness.tls_files import Security
 
@@ -39,7 +39,7 @@ ZONE_FAULTS = ("zone_vanishes", "zone_cut", "zone_cut_outgoing", "zone_cut_incom
 # One round of the schedule, which shuffles it.
 ROUND = (*CHAOS_FAULTS, *ZONE_FAULTS, *bucket_process.FAULTS, "move", "kill_zone", "kill", "zone_vanishes")
 # What takes days by default takes minutes, so that its sizes level off within a run.
-SHORT_LIVES = {"producer.id.expiration.ms": 600_000, "transactional.id.expiration.ms": 600_000, "offsets.retention.minutes": 10,
+SHORT_LIVES = {"producer.id.expiration.ms": 600_000, "transactional.id.expiration.ms": 600_000, "offsets.retention.minutes": 30,
                "offsets.retention.check.interval.ms": 60_000, "log.cleaner.delete.retention.ms": 300_000, "log.roll.ms": 600_000,
                "log.local.retention.ms": 600_000, "log.retention.check.interval.ms": 30_000, "log.cleaner.backoff.ms": 2000,
                "millrace.backup.interval.ms": 300_000, "millrace.backup.keep.ms": 900_000}
@@ -47,11 +47,14 @@ SHORT_LIVES = {"producer.id.expiration.ms": 600_000, "transactional.id.expiratio
 
 class ProductionRun(chaos.Run):
     RATE = 12
+    FAULTS_OVERLAP = False
 
     def __init__(self, options):
         super().__init__(options)
         self.is_tiered, self.targets = True, [node for node in self.nodes if node.rack != "rack-3"]
         self.cluster = production_load.ClusterHandle(self.servers, self.directory)
+        self.slowest_read = {}  # seconds, by kind of fault
+        print(f"to replay: tests/chaos/production.py --seed {options.seed} --minutes {options.minutes:g}; the logs are in {self.directory}", flush=True)
 
     def prepare_clients(self):
         """The administrator is in the nodes' files. The applications' user is in the metadata, so a restore has to bring it back."""
@@ -96,7 +99,7 @@ class ProductionRun(chaos.Run):
                 self.restart([each], signal.SIGTERM, 0)
                 self.expect_health(f"the restart of node {each.number}")
         elif kind == "move":
-            for topic in ("events", "orders-0", overwriter.TOPIC, "counters", "queue", "mirrored"):
+            for topic in ("events", "orders-0", *production_load.COMPACTED_TOPICS, "counters", "queue", "mirrored"):
                 one_in_each_zone = ",".join(str(dice.choice(self.nodes[zone::3]).number) for zone in dice.sample(range(3), 3))
                 self.cluster.run(f"partition move {topic} {dice.randrange(2)} --replicas {one_in_each_zone}")
         elif kind in bucket_process.FAULTS:
@@ -110,36 +113,45 @@ class ProductionRun(chaos.Run):
                 chaos.wait(self.look, fault.seconds if fault.is_brief else seconds)
         self.note(f"{kind} ends")
 
-    def schedule(self, dice):
-        if not self.options.faults:
-            yield "rolling_restart"
+    def schedule(self, dice, rolling_restart_at):
         kinds = self.options.faults or ROUND
         while True:
-            yield from dice.sample(kinds, len(kinds))
+            for kind in dice.sample(kinds, len(kinds)):
+                if not self.options.faults and time.monotonic() > rolling_restart_at:
+                    rolling_restart_at = math.inf
+                    yield "rolling_restart"
+                yield kind
 
-    def inflict_and_recover(self, kind, dice):
-        """Notes the longest time from a send to its acknowledgement."""
+    def inflict_and_recover(self, kind, dice, load):
+        """Notes the longest time from a send to its acknowledgement, and to the record's arrival at the group of all orders."""
         first = len(self.history.acknowledged)
         self.inflict(kind, dice)
         self.expect_health(kind)
         chaos.wait(self.look, dice.uniform(15, 45))
-        seconds = max(acknowledged - given for *_, given, acknowledged in self.history.acknowledged[first:])
-        self.note(f"{kind} has stalled a record for {seconds:.1f} s")
-        self.slowest[kind] = max(seconds, self.slowest.get(kind, 0))
+        write = max([load.orders.delay.take(), *(acknowledged - given for *_, given, acknowledged in self.history.acknowledged[first:])])
+        read = load.progress.delay.take()
+        (self.note if write < chaos.STALL_SECONDS else self.problem)(f"{kind} has stalled a write for {write:.1f} s, and a read for {read:.1f} s")
+        self.slowest[kind] = max(write, self.slowest.get(kind, 0))
+        self.slowest_read[kind] = max(read, self.slowest_read.get(kind, 0))
 
     def run_schedule(self):
         dice, counts = random.Random(self.options.seed), collections.Counter()
         load = production_load.Load(self.cluster, self.client, self.problem, self.options.partitions)
         sampler = node_resources.Sampler(self.nodes, self.directory / "resources.jsonl")
         sampler.start()
-        end, kinds = time.monotonic() + self.options.minutes * 60, self.schedule(dice)
         chaos.wait(self.look, 30)
+        for delay in (load.orders.delay, load.progress.delay):
+            delay.take()  # of the clients' start
+        seconds = self.options.minutes * 60
+        end, kinds = time.monotonic() + seconds, self.schedule(dice, rolling_restart_at=time.monotonic() + seconds / 6)
         while time.monotonic() < end:
             counts[kind := next(kinds)] += 1
-            self.inflict_and_recover(kind, random.Random(dice.random()))
+            self.attempt(self.inflict_and_recover, kind, random.Random(f"{self.options.seed} {kind} {counts[kind]}"), load)
         self.report_resources(sampler.finish())
         for check in load.checks(counts.total()):
+            self.note(f"{check.__qualname__} begins")
             self.attempt(check)
+        print("slowest_read=" + ",".join(f"{kind}:{seconds:.1f}s" for kind, seconds in sorted(self.slowest_read.items())))
         print(*(f"{name}={count}" for name, count in load.totals().items()), flush=True)
         return counts
 
@@ -151,31 +163,37 @@ class ProductionRun(chaos.Run):
         if max(highest["peak resident MB"]) * 1e6 > MEMORY_BYTES:
             self.problem("a node has exceeded its memory limit")
 
-    def attempt(self, check):
-        """A failed check does not prevent the others, because a run takes long."""
-        self.note(f"{check.__qualname__} begins")
+    def verify_backup(self):
+        for command in ("backup now", "backup verify --records"):
+            self.attempt(self.cluster.run, command)
+
+    def attempt(self, step, *arguments):
+        """A failed step does not prevent the others, because a run takes long."""
         try:
-            check()
+            step(*arguments)
         except Exception:
             self.problem(traceback.format_exc()[-3000:])
 
     def contents(self):
         """Returns all that a restore has to bring back. A partition stands as a checksum, and a compacted topic as its last values."""
         admin, found = AdminClient(self.client), {"topics, ACLs and quotas": self.cluster.run("export")}
+        for group in ("workers", "analysts", chaos.COPY):
+            offsets = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group].result().topic_partitions
+            assert offsets, f"group {group} has no offsets"
+            found |= {(group, each.topic, each.partition): each.offset for each in offsets}
+        [queue] = self.cluster.items(self.servers, "group", "describe", "queue")
+        found |= {("lag of the share group", each["partition"]): each["lag"] for each in queue["partitions"]}
+        found["mirrors"] = self.cluster.run("mirror list -o name")
         topics = admin.list_topics(timeout=30).topics
         partitions = [(name, number) for name, topic in topics.items() if not name.startswith("__") for number in topic.partitions]
         for record in production_clients.all_records(self.client, partitions):
             partition = production_clients.partition_of(record)
             fields = record.offset(), record.timestamp(), record.key(), record.value(), record.headers()
-            if record.topic() == overwriter.TOPIC:
-                found[partition, record.key()] = fields
+            if record.topic() in production_load.COMPACTED_TOPICS:
+                found[partition, record.key()] = record.value() and fields  # a tombstone may expire
             else:
                 found[partition] = zlib.crc32(repr(fields).encode(), found.get(partition, 0))
-        for group in ("workers", "analysts", chaos.COPY):
-            offsets = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group].result().topic_partitions
-            assert offsets, f"group {group} has no offsets"
-            found |= {(group, each.topic, each.partition): each.offset for each in offsets}
-        return found
+        return {name: value for name, value in found.items() if value is not None}
 
     def restore_and_compare(self):
         self.cluster.run("backup now")
@@ -186,13 +204,15 @@ class ProductionRun(chaos.Run):
             shutil.rmtree(node.data)
         shutil.rmtree(self.directory / "tls")
         self.start_new_cluster()
-        chaos.sh(f"{self.millrace} backup restore -- {status['store']}")
+        self.cluster.run(f"backup restore -- {status['store']}")
         self.note("the cluster is restored")
         self.expect_health("the restore")
         after = self.contents()
         differing = [(name, before.get(name), after.get(name)) for name in before | after if before.get(name) != after.get(name)]
         assert not differing, f"the restored cluster differs in {len(differing)} items: {differing[:5]}"
         print(f"the restored cluster equals the old one in {len(before)} items", flush=True)
+        chaos.sh(f"echo restored | {self.millrace} produce orders-0 -p 0")
+        assert self.cluster.run("consume orders-0 -p 0 --offset -1 -e") == "restored\n"
 
     def go(self):
         with contextlib.ExitStack() as limits:

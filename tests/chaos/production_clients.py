@@ -48,6 +48,21 @@ def all_records(client, partitions):
                 unread.discard(partition_of(record))
 
 
+class LongestDelay:
+    seconds = 0.0
+
+    def add(self, record):
+        self.seconds = max(self.seconds, time.time() - record.timestamp()[1] / 1000)
+
+    def take(self):
+        seconds, self.seconds = self.seconds, 0.0
+        return seconds
+
+
+def require_delivery(error, record):
+    assert error is None, f"{partition_of(record)}: {error}"
+
+
 class Application(threading.Thread):
     def __init__(self, client, report):
         """`report` gets the text of a failure."""
@@ -76,10 +91,11 @@ class NumberWriter(Application):
 
     def __init__(self, client, report, partitions, records_per_second):
         super().__init__(client, report)
-        self.ends, self.records_per_second = dict.fromkeys(partitions, 0), records_per_second
+        self.ends, self.records_per_second, self.delay = dict.fromkeys(partitions, 0), records_per_second, LongestDelay()
 
     def on_delivery(self, error, record):
-        assert error is None, f"{partition_of(record)}: {error}"
+        require_delivery(error, record)
+        self.delay.add(record)
 
     def work(self):
         turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
@@ -104,17 +120,51 @@ class NumberWriter(Application):
         assert ends == collections.Counter(self.ends), f"records are lost: {collections.Counter(self.ends) - ends}"
 
 
+class KeyWriter(Application):
+    """Writes values and tombstones to a compacted topic. Some keys change all the time, and many only once."""
+
+    TOPIC = "profiles"
+    PARTITIONS = 2
+
+    def __init__(self, client, report):
+        super().__init__(client, report)
+        self.values, self.written = {}, 0
+
+    def work(self):
+        producer = Producer(self.client | {"enable.idempotence": True, "socket.timeout.ms": 15_000})
+        while not self.stopping.wait(0.5):
+            for _ in range(20):
+                key = b"%d" % 10**random.uniform(0, 5)
+                self.values[key] = b"%d" % self.written if self.written % 7 else None
+                producer.produce(self.TOPIC, self.values[key], key, on_delivery=require_delivery)
+                self.written += 1
+            producer.poll(0)
+        assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
+
+    def is_compacted(self):
+        """Also checks the last value of each key."""
+        records = [(each.key(), each.value()) for each in all_records(self.client, [(self.TOPIC, number) for number in range(self.PARTITIONS)])]
+        stored = dict(records)
+        wrong = [(key, stored.get(key), value) for key, value in self.values.items() if stored.get(key) != value]
+        assert not wrong, f"{len(wrong)} keys have wrong values: {wrong[:5]}"
+        return len(records) < self.written
+
+
 class GroupProgress:
     """What the members of one group have read and committed of a NumberWriter's records."""
 
     def __init__(self):
         self.read, self.committed, self.lock = collections.Counter(), collections.Counter(), threading.Lock()
+        self.delay = LongestDelay()
 
-    def on_read(self, partition, offset, committed_before_assignment):
+    def on_read(self, record, committed_before_assignment):
+        partition, offset = partition_of(record), number_in(record)
         with self.lock:
             assert offset <= self.read[partition], f"the group skips from {self.read[partition]} to {offset} in {partition}"
             assert offset >= committed_before_assignment, f"the group reads {partition}@{offset} after it has committed {committed_before_assignment}"
-            self.read[partition] = max(self.read[partition], offset + 1)
+            if offset == self.read[partition]:
+                self.read[partition] += 1
+                self.delay.add(record)
 
 
 class GroupMember(Application):
@@ -141,7 +191,7 @@ class GroupMember(Application):
                 is_alive = self.lasts(random.uniform(60, 300))
                 while is_alive():
                     if (record := consumer.poll(0.5)) is not None and not record.error():
-                        self.progress.on_read(partition_of(record), number_in(record), self.floors[partition_of(record)])
+                        self.progress.on_read(record, self.floors[partition_of(record)])
 
 
 class ShortJobs(Application):
@@ -168,7 +218,6 @@ class ShortJobs(Application):
                 if not record.error():
                     read[record.offset()] = record.value()
         assert list(read.values()) == self.VALUES, f"{name} has {read}"
-        self.completed += 1
 
     def work(self):
         admin = AdminClient(self.client)
@@ -178,9 +227,9 @@ class ShortJobs(Application):
                 self.run_job(name)
                 for old in sorted(each for each in admin.list_topics(timeout=30).topics if each.startswith("job-"))[:-self.KEPT_TOPICS]:
                     admin.delete_topics([old])[old].result()
+                self.completed += 1
             if self.stopping.wait(5):
                 break
-        assert self.completed, "no job was completed"
 
 
 class GreedyWriter(Application):

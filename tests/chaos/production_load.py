@@ -11,6 +11,8 @@ from harness.quorum_cluster import QuorumCluster
 
 PARTITIONS_PER_TOPIC = 50
 RECORDS_PER_SECOND = 200
+COMMAND_SECONDS = 900  # backup verify reads about 100,000 objects
+COMPACTED_TOPICS = (overwriter.TOPIC, clients.KeyWriter.TOPIC)
 
 
 class ClusterHandle:
@@ -25,7 +27,7 @@ class ClusterHandle:
         return self.servers
 
     def run(self, command):
-        return self.millrace(self.servers, *command.split(), "--timeout", "60s").stdout
+        return harness.run([local.BIN / "millrace", "-b", self.servers, "--timeout", "60s", *command.split()], seconds=COMMAND_SECONDS).stdout
 
 
 def start_mirror_source(directory):
@@ -52,7 +54,8 @@ class Load:
         self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 50)
         self.members = [clients.GroupMember(client | {"client.rack": rack}, report, "^orders-.*", self.progress) for rack in ("", "rack-2")]
         self.short_jobs, self.greedy = clients.ShortJobs(client, report), clients.GreedyWriter(client, report)
-        for application in (self.orders, self.mirrored, self.short_jobs, self.greedy, *self.members):
+        self.profiles = clients.KeyWriter(client, report)
+        for application in (self.orders, self.profiles, self.mirrored, self.short_jobs, self.greedy, *self.members):
             application.start()
         self.owner = unittest.TestCase()
         self.jobs = share_workers.Jobs(self.owner, cluster, "queue", pause_seconds=0.2)
@@ -63,11 +66,12 @@ class Load:
         self.overwriter = overwriter.Overwriter(self.owner, cluster)
 
     def create(self, topics):
-        greedy = clients.GreedyWriter
+        greedy, keys = clients.GreedyWriter, clients.KeyWriter
         for number, topic in enumerate(topics):
             self.cluster.run(f"topic create {topic} -p {PARTITIONS_PER_TOPIC} -c compression.type={'zstd' if number % 2 else 'producer'}")
         for command in (f"topic create queue -p {share_workers.PARTITIONS}",
                         "config set share.auto.offset.reset=earliest --group queue",
+                        f"topic create {keys.TOPIC} -p {keys.PARTITIONS} -c cleanup.policy=compact -c segment.ms=20000",
                         "topic create counters -p 2 -c millrace.conditions=true",
                         f"topic create {greedy.NAME} {greedy.DENIED_TOPIC} -p 1 -c retention.ms=600000 -c local.retention.ms=60000 -c segment.ms=60000",
                         f"quota set --client-id {greedy.NAME} producer_byte_rate={greedy.QUOTA}",
@@ -75,11 +79,18 @@ class Load:
                         "mirror create source --topics mirrored"):
             self.cluster.run(command)
 
+    def check_progress(self):
+        """The applications that tolerate errors still work."""
+        self.counters.wait_for_increments()
+        self.workers.wait_for_acceptances()
+        completed = self.short_jobs.completed
+        harness.wait_until(lambda: self.short_jobs.completed > completed, "a further short job", clients.WAIT_SECONDS, pause=1)
+
     def check_orders(self):
         self.orders.stop()
         self.orders.check(self.client)
-        harness.wait_until(lambda: all(self.progress.read[each] == end for each, end in self.orders.ends.items()),
-                           "the group to read all orders", clients.WAIT_SECONDS, pause=1)
+        harness.wait_until(lambda: all(self.progress.read[each] == self.progress.committed[each] == end for each, end in self.orders.ends.items()),
+                           "the group to read and commit all orders", clients.WAIT_SECONDS, pause=1)
         for member in self.members:
             member.stop()
 
@@ -99,12 +110,14 @@ class Load:
     def check_compaction(self):
         self.cluster.run("config set millrace.tier.upload.interval.ms=5000")  # compaction waits for the uploads
         self.overwriter.check()
+        self.profiles.stop()
+        harness.wait_until(self.profiles.is_compacted, "the compaction of the profiles", clients.WAIT_SECONDS, pause=2)
 
     def checks(self, faults):
         """Returns functions that each stop a part of the load, and raise an exception if its results are wrong."""
-        return [self.short_jobs.stop, self.check_greedy, self.counters.finish, self.check_mirror, lambda: self.check_queue(faults),
+        return [self.check_progress, self.short_jobs.stop, self.check_greedy, self.counters.finish, self.check_mirror, lambda: self.check_queue(faults),
                 self.check_orders, self.check_compaction, self.owner.doCleanups]
 
     def totals(self):
         return {"orders": sum(self.orders.ends.values()), "mirrored": sum(self.mirrored.ends.values()), "queued": len(self.jobs.values),
-                "overwrites": self.overwriter.committed, "short_jobs": self.short_jobs.completed}
+                "overwrites": self.overwriter.committed, "profiles": self.profiles.written, "short_jobs": self.short_jobs.completed}
