@@ -58,7 +58,7 @@ constexpr SettingFamily kFamilies[] = {
    "remote.log.reader.threads remote.log.storage.manager.class.name "
    "remote.log.storage.manager.class.path remote.log.storage.manager.impl.prefix "
    "rlmm.config.* rsm.config.*",
-   kNoEffect, "tiered storage is built in, has no rate limits, and is set up with millrace.s3.url"},
+   kNoEffect, "tiered storage is built in, and is set up with millrace.s3.url"},
   {
    "delegation.token.expiry.check.interval.ms delegation.token.expiry.time.ms "
    "delegation.token.max.lifetime.ms password.encoder.old.secret password.encoder.secret "
