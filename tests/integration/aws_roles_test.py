@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 import harness
-from harness import namespaces
+from harness import host_names, namespaces
 from harness.sts import Issuer, MetadataService, Role, Sts
 from tour_test import blocks
 
@@ -60,10 +60,7 @@ class RolesTest(unittest.TestCase):
     def setUp(self) -> None:
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-test-")))
         self.enterContext(contextlib.chdir(self.directory))
-        harness.run(["ip", "link", "set", "lo", "up"])
-        pathlib.Path("hosts").write_text(f"127.0.0.1 localhost {HOST} {os.uname().nodename}\n")
-        harness.run(["mount", "--bind", "hosts", "/etc/hosts"])
-        self.addCleanup(harness.run, ["umount", "--lazy", "/etc/hosts"])
+        host_names.resolve_to_loopback(self, self.directory, HOST)
         self.sts = self.enterContext(Sts())
         self.first, self.second = (self.enterContext(Issuer(account)) for account in ("111122223333", "444455556666"))
         self.node = self.start_node()
@@ -101,7 +98,7 @@ class RolesTest(unittest.TestCase):
         return node
 
     def environment(self, role: Role | None) -> dict[str, str]:
-        """Of an instance with that role. It inherits no AWS variables or files from whoever runs the test."""
+        """Returns the environment of an instance with that role, without the caller's AWS variables or files."""
         return {"PATH": f"{harness.BIN.resolve()}:{os.environ['PATH']}", "HOME": str(self.directory),
                 **self.enterContext(MetadataService(self.sts, role)).environment()}
 

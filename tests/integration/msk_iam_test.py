@@ -13,7 +13,7 @@ import unittest
 import urllib.request
 
 import harness
-from harness import mirrors, namespaces
+from harness import host_names, mirrors, namespaces
 from harness.kafka_cluster import KafkaCluster
 from harness.msk import StsWithRoles, Validator
 from harness.s3_server import REGION, AccessKey
@@ -39,10 +39,7 @@ class MskIamTest(unittest.TestCase):
     def setUp(self) -> None:
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="millrace-test-")))
         self.enterContext(contextlib.chdir(self.directory))
-        harness.run(["ip", "link", "set", "lo", "up"])
-        pathlib.Path("hosts").write_text(f"127.0.0.1 localhost {HOST} {os.uname().nodename}\n")
-        harness.run(["mount", "--bind", "hosts", "/etc/hosts"])
-        self.addCleanup(harness.run, ["umount", "--lazy", "/etc/hosts"])
+        host_names.resolve_to_loopback(self, self.directory, HOST)
         self.sts = self.enterContext(StsWithRoles())
         self.account, self.other_account = (self.enterContext(Issuer(number)) for number in ("111122223333", "444455556666"))
         self.validator = self.enterContext(Validator(self.sts, self.account.account))
