@@ -23,10 +23,12 @@ def main(address, name, topic="in", records="51"):
     producer.init_transactions(30)
     consumer = Consumer({**common, "group.id": name, "group.instance.id": name, "auto.offset.reset": "earliest",
                          "enable.auto.commit": False, "session.timeout.ms": 6000})
-    consumer.subscribe([topic])
+    revoked = []
+    consumer.subscribe([topic], on_revoke=lambda _, partitions: revoked.extend(partitions))
     for number in itertools.count(1):
         while (message := consumer.poll(1)) is None:
             pass
+        revoked.clear()
         producer.begin_transaction()
         for left in reversed(range(int(records))):
             if message.error():
@@ -34,6 +36,8 @@ def main(address, name, topic="in", records="51"):
             producer.produce(name, message.value(), partition=message.partition())
             if left == 0 or (message := consumer.poll(0)) is None:
                 break
+        if revoked:  # they have no position any more, so the transaction would commit their records without offsets
+            sys.exit("partitions were revoked during a transaction")
         positions = [each for each in consumer.position(consumer.assignment()) if each.offset >= 0]
         # The call ignores its timeout, and can hang when the coordinator's node is gone: librdkafka's issues 5456 and 5511.
         signal.alarm(15)
