@@ -17,7 +17,7 @@ INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_s
 
 
 @contextlib.contextmanager
-def memory_limit(node, limit_bytes):
+def memory_limit(node, limit_bytes, report):
     """The node starts in a cgroup below the caller's, and is killed afterwards. Without cgroup v1 only its own setting limits it."""
     own = re.search(r":memory:/(.*)", pathlib.Path("/proc/self/cgroup").read_text())
     if own is None:
@@ -31,7 +31,8 @@ def memory_limit(node, limit_bytes):
         (cgroup / "memory.swappiness").write_text("0")
         node.launcher += ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', cgroup / "cgroup.procs"]
         yield
-        assert "oom_kill 0" in (cgroup / "memory.oom_control").read_text(), f"node {node.number} was killed for memory"
+        if "oom_kill 0" not in (cgroup / "memory.oom_control").read_text():
+            report(f"node {node.number} was killed for memory")
     finally:
         if node.process:
             node.process.kill()

@@ -54,7 +54,9 @@ class ProductionRun(chaos.Run):
         self.is_tiered, self.targets = True, [node for node in self.nodes if node.rack != "rack-3"]
         self.cluster = production_load.ClusterHandle(self.servers, self.directory)
         self.slowest_read = {}  # seconds, by kind of fault
-        print(f"to replay: tests/chaos/production.py --seed {options.seed} --minutes {options.minutes:g}; the logs are in {self.directory}", flush=True)
+        faults = f" --faults {','.join(options.faults)}" if options.faults else ""
+        print(f"the logs are in {self.directory}; to replay with another --dir: tests/chaos/production.py --seed {options.seed}"
+              f" --minutes {options.minutes:g} --partitions {options.partitions}{faults}", flush=True)
 
     def prepare_clients(self):
         """The administrator is in the nodes' files. The applications' user is in the metadata, so a restore has to bring it back."""
@@ -130,7 +132,7 @@ class ProductionRun(chaos.Run):
         chaos.wait(self.look, dice.uniform(15, 45))
         write = max([load.orders.delay.take(), *(acknowledged - given for *_, given, acknowledged in self.history.acknowledged[first:])])
         read = load.progress.delay.take()
-        (self.note if write < chaos.STALL_SECONDS else self.problem)(f"{kind} has stalled a write for {write:.1f} s, and a read for {read:.1f} s")
+        (self.note if max(write, read) < chaos.STALL_SECONDS else self.problem)(f"{kind} has stalled a write for {write:.1f} s, and a read for {read:.1f} s")
         self.slowest[kind] = max(write, self.slowest.get(kind, 0))
         self.slowest_read[kind] = max(read, self.slowest_read.get(kind, 0))
 
@@ -217,7 +219,7 @@ class ProductionRun(chaos.Run):
     def go(self):
         with contextlib.ExitStack() as limits:
             for node in self.nodes:
-                limits.enter_context(node_resources.memory_limit(node, MEMORY_BYTES))
+                limits.enter_context(node_resources.memory_limit(node, MEMORY_BYTES, self.problem))
             summary = super().go()
             self.attempt(self.restore_and_compare)
             return summary

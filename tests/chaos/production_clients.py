@@ -256,8 +256,8 @@ class GreedyWriter(Application):
         began, producer = time.monotonic(), Producer(self.client | {"client.id": self.NAME})
         while not self.stopping.is_set():
             self.try_denied_topic()
-            is_due = self.lasts(20)
-            while is_due():
+            has_time_left = self.lasts(20)
+            while has_time_left():
                 producer.produce(self.NAME, random.randbytes(self.RECORD_BYTES), on_delivery=self.on_delivery)
                 producer.flush(5)
         rate = self.acknowledged * self.RECORD_BYTES / (time.monotonic() - began)

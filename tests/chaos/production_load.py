@@ -109,8 +109,10 @@ class Load:
 
     def check_compaction(self):
         self.cluster.run("config set millrace.tier.upload.interval.ms=5000")  # compaction waits for the uploads
-        self.overwriter.check()
-        self.profiles.stop()
+        try:
+            self.overwriter.check()
+        finally:
+            self.profiles.stop()
         harness.wait_until(self.profiles.is_compacted, "the compaction of the profiles", clients.WAIT_SECONDS, pause=2)
 
     def checks(self, faults):
