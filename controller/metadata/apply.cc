@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/item_hash.h"
 #include "controller/metadata/leadership.h"
@@ -407,6 +408,12 @@ Result<ImagePtr> apply_records(const MetadataImage& base, const MetadataTransact
   ImageBuilder builder(base);
   for (const auto& record : records) RETURN_IF_ERROR(builder.add(record));
   return builder.finish(base.end_offset() + 1);
+}
+
+ImagePtr without_topics(const MetadataImage& base, const std::vector<TopicId>& ids) {
+  ImageBuilder builder(base);
+  for (const TopicId& id : ids) CHECK(builder.add(RemoveTopicRecord{id}).has_value());
+  return builder.finish(base.end_offset());
 }
 
 Result<ImagePtr> load_image(Offset end, const std::vector<MetadataTransaction>& records) {

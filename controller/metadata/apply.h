@@ -10,4 +10,7 @@ namespace millrace::controller {
 /// version.
 Result<ImagePtr> apply_records(const MetadataImage& base, const MetadataTransaction& records);
 
+/// The same image without some of its topics, as of the same offset. It is no state of the log.
+ImagePtr without_topics(const MetadataImage& base, const std::vector<TopicId>& ids);
+
 }  // namespace millrace::controller

@@ -1,10 +1,8 @@
 #include "node/metadata/image_queue.h"
 
 #include <algorithm>
-#include <set>
 
-#include "base/check.h"
-#include "controller/metadata/snapshot.h"
+#include "controller/metadata/apply.h"
 
 namespace millrace::node {
 namespace {
@@ -29,35 +27,12 @@ bool has_own_epoch(const MetadataImage& before, const MetadataImage& between,
 }
 
 /// The topics of `before` whose names belong to others in `after`.
-std::set<TopicId> replaced_topics(const MetadataImage& before, const MetadataImage& after) {
-  std::set<TopicId> ids;
+std::vector<TopicId> replaced_topics(const MetadataImage& before, const MetadataImage& after) {
+  std::vector<TopicId> ids;
   for (const auto* topic : before.topics()) {
-    if (is_another(before, after, topic->name)) ids.insert(topic->id);
+    if (is_another(before, after, topic->name)) ids.push_back(topic->id);
   }
   return ids;
-}
-
-/// The topic that a record of a snapshot is about; none for the others.
-const TopicId* topic_of(const controller::MetadataRecord& record) {
-  if (const auto* topic = std::get_if<controller::TopicRecord>(&record)) return &topic->id;
-  if (const auto* partition = std::get_if<controller::PartitionRecord>(&record))
-    return &partition->id.topic_id;
-  const auto* config = std::get_if<controller::ConfigRecord>(&record);
-  return config != nullptr && config->topic ? &*config->topic : nullptr;
-}
-
-/// The same image without some topics, as of the same offset.
-ImagePtr without(const MetadataImage& image, const std::set<TopicId>& ids) {
-  auto entries = controller::records_of(image);
-  for (auto& records : entries) {
-    std::erase_if(records, [&](const controller::MetadataRecord& record) {
-      const auto* topic = topic_of(record);
-      return topic != nullptr && ids.contains(*topic);
-    });
-  }
-  auto loaded = controller::load_image(image.end_offset(), entries);
-  CHECK_MSG(loaded.has_value(), loaded.error().message);
-  return *loaded;
 }
 
 }  // namespace
@@ -79,6 +54,11 @@ EntryChanges changes_of(const controller::MetadataTransaction& records) {
 
 void ImageQueue::push(ImagePtr image, const EntryChanges& changes) {
   if (!images_.empty() && may_replace_last(*image, changes)) images_.pop_back();
+  // A restore deletes a topic and creates its successor in one entry.
+  const bool replaces_topic = std::ranges::any_of(
+      changes.created_topics,
+      [&](const std::string& name) { return is_another(last(), *image, name); });
+  if (replaces_topic) return push_after_gap(std::move(image));
   images_.push_back(std::move(image));
 }
 
@@ -96,9 +76,8 @@ bool ImageQueue::may_replace_last(const MetadataImage& image, const EntryChanges
 }
 
 void ImageQueue::push_after_gap(ImagePtr image) {
-  const auto& before = images_.empty() ? sent_ : images_.back();
-  if (const auto ids = replaced_topics(*before, *image); !ids.empty())
-    images_.push_back(without(*before, ids));
+  if (const auto ids = replaced_topics(last(), *image); !ids.empty())
+    images_.push_back(controller::without_topics(last(), ids));
   images_.push_back(std::move(image));
 }
 

@@ -43,6 +43,9 @@ class ImageQueue {
   controller::ImagePtr pop();
 
  private:
+  [[nodiscard]] const controller::MetadataImage& last() const {
+    return images_.empty() ? *sent_ : *images_.back();
+  }
   [[nodiscard]] bool may_replace_last(const controller::MetadataImage& image,
                                       const EntryChanges& changes) const;
   std::deque<controller::ImagePtr> images_;

@@ -25,6 +25,9 @@ using controller::MetadataImage;
 constexpr auto kMetadataTickInterval = std::chrono::milliseconds(50);
 /// So long newer images wait for the directories of new partitions.
 constexpr auto kCreationPatience = std::chrono::milliseconds(50);
+/// An image waits at most this long for its own directories, because the lease is not renewed while
+/// the shards lack an image.
+constexpr auto kCreationWaitMax = std::chrono::seconds(1);
 /// Partitions for which the disk had no space are tried again this often.
 constexpr auto kCreateAgainInterval = std::chrono::seconds(1);
 
@@ -380,9 +383,11 @@ void MetadataHost::when_published(Task done) {
 /// Those behind it wait too, but not for a slow disk: they may name another leader.
 void MetadataHost::publish_next() {
   if (!publishing_exits_) return;
-  if (creating_since_) {
-    const bool is_slow = clock_.now() - *creating_since_ >= kCreationPatience;
-    if (is_slow && !queue_->empty()) publish(queue_->pop(), {});
+  if (creation_) {
+    const Duration waited = clock_.now() - creation_->since;
+    if (waited >= kCreationPatience && !queue_->empty()) return publish(queue_->pop(), {});
+    if (waited >= kCreationWaitMax && published_->end_offset() < creation_->image->end_offset())
+      publish(creation_->image, {});
     return;
   }
   if (made_end_ < published_->end_offset()) return create(published_);
@@ -394,14 +399,14 @@ void MetadataHost::publish_next() {
 }
 
 void MetadataHost::create(const ImagePtr& image) {
-  creating_since_ = clock_.now();
+  creation_ = {image, clock_.now()};
   publishing_exits_->create(image, published_, made_end_,
                             [this, image](NewLogs made) { on_created(image, std::move(made)); });
 }
 
 /// Where there was no space the image goes out nevertheless: its partitions here are offline.
 void MetadataHost::on_created(const ImagePtr& image, NewLogs made) {
-  creating_since_.reset();
+  creation_.reset();
   create_again_.reset();
   if (!made.is_complete) create_again_ = clock_.now() + kCreateAgainInterval;
   const auto newest = published_->end_offset() > image->end_offset() ? published_ : image;
@@ -417,7 +422,7 @@ void MetadataHost::on_created(const ImagePtr& image, NewLogs made) {
 
 /// The same image again, with the logs that it lacked.
 void MetadataHost::maybe_create_again(MonotonicTime now) {
-  if (create_again_ && *create_again_ <= now && !creating_since_) create(published_);
+  if (create_again_ && *create_again_ <= now && !creation_) create(published_);
 }
 
 void MetadataHost::publish(const ImagePtr& image, LogsByShard logs) {

@@ -160,7 +160,11 @@ class MetadataHost {
   std::optional<ImageQueue> queue_;  // since hold()
   controller::ImagePtr published_;   // null before hold()
   Offset made_end_;                  // partitions created below have their directories here
-  std::optional<MonotonicTime> creating_since_;
+  struct Creation {
+    controller::ImagePtr image;
+    MonotonicTime since;
+  };
+  std::optional<Creation> creation_;
   std::optional<MonotonicTime> create_again_;  // when, while partitions lack space
 };
 

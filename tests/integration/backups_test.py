@@ -85,6 +85,20 @@ class BackupsTest(unittest.TestCase):
         writers.check_all_are_there(writers.finish())
         self.millrace("cluster", "health", "--wait", "80s")
 
+    def test_a_recreated_topic_is_replaced_on_an_idle_cluster(self):
+        self.start(3)
+        self.millrace("backup", "enable")
+        self.millrace("topic", "create", "orders", "-p", "1")
+        self.millrace("produce", "orders", stdin=lines(0, 100))
+        self.consume("orders", 40, "earliest")
+        self.millrace("topic", "delete", "orders", "--yes")
+        self.millrace("topic", "create", "orders", "-p", "1")
+        self.millrace("produce", "orders", stdin="new\n")
+        self.assertEqual(self.consume("orders", 1, "earliest"), "new\n")
+        self.millrace("topic", "restore", "orders", "--replace", "--yes", "--wait", "40s")
+        self.millrace("produce", "orders", stdin=lines(100, 110))
+        self.assertEqual(self.consume("orders", 70), lines(40, 110))
+
     def test_a_cluster_without_its_disks_is_restored_and_its_groups_skip_nothing(self):
         self.start(3, 3)
         self.millrace("backup", "enable")

@@ -154,4 +154,25 @@ TEST_CASE("after a gap the image in between is made") {
   REQUIRE(f.queue.size() == 1);
 }
 
+TEST_CASE("a tiered and mirrored topic is replaced by one entry or by a snapshot") {
+  WithPartition f;
+  controller::MirroredTopicRecord mirrored{f.id.topic_id, {}};
+  mirrored.state.partitions.resize(1);
+  f.apply({controller::TierRecord{f.id, controller::TierState{}}, mirrored});
+  (void)f.queue.pop();
+  const controller::MetadataTransaction replacement{controller::RemoveTopicRecord{f.id.topic_id},
+                                                    controller::TopicRecord{topic_id(2), "a"}};
+  SECTION("entry") {
+    f.apply(replacement);
+  }
+  SECTION("snapshot") {
+    f.queue.push_after_gap(controller::apply_records(*f.image, replacement).value());
+  }
+  REQUIRE(f.queue.size() == 2);
+  const auto between = f.queue.pop();
+  REQUIRE(between->topic("a") == nullptr);
+  REQUIRE(between->tier(f.id) == nullptr);
+  REQUIRE(f.queue.pop()->topic("a")->id == topic_id(2));
+}
+
 }  // namespace millrace::node

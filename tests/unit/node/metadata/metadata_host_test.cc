@@ -245,6 +245,19 @@ TEST_CASE("newer images do not wait for long while a slow disk makes partitions"
   REQUIRE(bench.replies.size() == 2);
 }
 
+TEST_CASE("an image is published without its logs before the lease can expire") {
+  Bench bench;
+  bench.submit(1, create_topic("a", 1));
+  bench.pass(std::chrono::milliseconds(950));
+  REQUIRE(bench.published.empty());
+  bench.pass(std::chrono::milliseconds(50));
+  REQUIRE(bench.host.published_end() == bench.host.image()->end_offset());
+  REQUIRE(bench.replies.empty());
+  bench.end_creation();
+  REQUIRE(bench.published.size() == 2);
+  REQUIRE(bench.replies.size() == 1);
+}
+
 TEST_CASE("a topic made again under its name never hides the deletion of the first") {
   Bench bench;
   bench.submit(1, create_topic("a", 1));
