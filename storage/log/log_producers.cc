@@ -122,7 +122,6 @@ std::vector<AbortedTransaction> aborted_in(std::span<const AbortedTransaction> c
       rest = rest.subspan(header.total_bytes());
     }
   }
-  std::ranges::sort(found, {}, &AbortedTransaction::first_offset);
   return found;
 }
 

@@ -78,9 +78,9 @@ class LogProducers {
   Offset aborted_start_{0};
 };
 
-/// The aborted transactions that have records in the batches of this read, by first offset. One
-/// without records is left out, because its marker may be gone: a client would then drop all that
-/// the producer has written since.
+/// The aborted transactions that have records in this read, in the order in which they appear
+/// there: KafkaJS takes at most one entry for each record. One without records is left out, because
+/// its marker may be gone: a client would then drop all that the producer has written since.
 std::vector<AbortedTransaction> aborted_in(const ProducerState& producers, const ReadPlan& plan,
                                            const ReadResult& read);
 

@@ -64,7 +64,8 @@ struct TransactionalLog {
     driver.now = driver.now + 1;
   }
 
-  /// The offsets that a consumer with read_committed shows, as Kafka's do it.
+  /// The offsets that a consumer with read_committed shows. Like KafkaJS, it takes at most one
+  /// aborted transaction for each record, in the listed order.
   std::set<std::size_t> read_committed() {
     Log& log = driver.log();
     std::set<std::size_t> shown;
@@ -77,9 +78,11 @@ struct TransactionalLog {
       const std::vector<std::uint8_t> bytes = read.bytes.flatten();
       for (ByteView rest(bytes); !rest.empty();) {
         const auto header = kafka::read_batch_header(rest);
-        for (; !listed.empty() && listed.front().first_offset <= header.base_offset;
-             listed.erase(listed.begin()))
+        if (header.record_count > 0 && !listed.empty() &&
+            listed.front().first_offset <= header.base_offset) {
           aborted.insert(listed.front().producer);
+          listed.erase(listed.begin());
+        }
         const auto marker = kafka::read_marker(header, rest.first(header.total_bytes()));
         if (marker && !marker->is_commit) aborted.erase(header.producer_id);
         if (!header.is_control() && header.record_count > 0 &&
