@@ -152,11 +152,19 @@ CredentialSource choose_source(const CredentialContext& context) {
 
 Result<Credentials> fetch_credentials(const CredentialContext& context) {
   const CredentialSource source = choose_source(context);
-  auto credentials = source.fetch(context);
+  std::string_view advice = source.advice;
+  CredentialContext observed = context;
+  observed.fetch = [&](web::UrlRequest request) {
+    auto response = context.fetch(std::move(request));
+    if (response && response->status != 200 && ServiceError::from(*response).is_transient())
+      advice = "the service is busy or unavailable, so try again later";
+    return response;
+  };
+  auto credentials = source.fetch(observed);
   if (!credentials)
     return fail(credentials.error().code,
                 fmt::format("cannot get AWS credentials from {}: {}; {}", source.name,
-                            credentials.error().message, source.advice));
+                            credentials.error().message, advice));
   credentials->source = source.name;
   return credentials;
 }

@@ -11,7 +11,7 @@ struct FakeAws {
     return fetch_credentials({[this](const std::string& name) { return variables[name]; },
                               [this](const web::UrlRequest& request) {
                                 requests.push_back(request);
-                                return web::UrlResponse{200, body};
+                                return web::UrlResponse{status, body};
                               },
                               "eu-west-1"});
   }
@@ -19,6 +19,7 @@ struct FakeAws {
   std::map<std::string, std::string> variables;
   std::string body = R"({"AccessKeyId": "ID", "SecretAccessKey": "hidden", "Token": "hidden",)"
                      R"( "Expiration": "1970-01-01T00:01:00Z"})";
+  int status = 200;
   std::vector<web::UrlRequest> requests{};
 };
 
@@ -70,6 +71,14 @@ TEST_CASE("aws credentials: a bad response is explained without its secrets") {
   const std::string message = aws.fetch().error().message;
   REQUIRE(message.find(cause) != std::string::npos);
   REQUIRE(message.find("hidden") == std::string::npos);
+}
+
+TEST_CASE("aws credentials: an outage of the service is not blamed on the role") {
+  FakeAws aws{{{kFullUri, "http://localhost/"}}};
+  aws.status = 404;
+  REQUIRE(aws.fetch().error().message.ends_with("check the role of the task or pod"));
+  aws.status = 503;
+  REQUIRE(aws.fetch().error().message.ends_with("try again later"));
 }
 
 }  // namespace millrace::aws
