@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/settings/replica_selector.h"
 #include "base/settings/secrets.h"
 #include "base/settings/settings_table.h"
 #include "cli/commands/commands.h"
@@ -33,6 +34,12 @@ bool has_no_effect(const std::string& name) {
   return family != nullptr && family->effect == SettingEffect::kNoEffect;
 }
 
+std::optional<std::string> no_effect_warning(const std::string& name, const std::string& value) {
+  if (name == "replica.selector.class") return unknown_selector_warning(value);
+  if (!has_no_effect(name)) return std::nullopt;
+  return name + " has no effect in Millrace; see docs/reference/configuration.md";
+}
+
 Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>& changes) {
   if (context.invocation().has("--group") && context.invocation().has("--node"))
     return problem(usage_problem("--group", "--group and --node exclude each other"));
@@ -57,9 +64,8 @@ Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>&
   CLI_TRY(change_configs(*node, altered, changes, is_dry));
   Outcome outcome;
   for (const auto& [name, value] : changes) {
-    if (value && has_no_effect(name))
-      outcome.notes.push_back("warning: " + name +
-                              " has no effect in Millrace; see docs/reference/configuration.md");
+    if (const auto warning = value ? no_effect_warning(name, *value) : std::nullopt)
+      outcome.notes.push_back("warning: " + *warning);
     outcome.items.push_back(
         {{"name", name},
          {"node_id", is_of_node ? Json(id.value()) : Json()},

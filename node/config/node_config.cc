@@ -260,12 +260,8 @@ void fill_numbers(NodeConfig& config) {
 }
 
 void warn_of_unknown_selector(NodeConfig& config) {
-  const std::string selector = config.settings.text("replica.selector.class");
-  if (selector.empty() || selector == kRackAwareSelector) return;
-  config.warnings.push_back(
-      fmt::format("replica.selector.class has no effect with '{}', because Java code cannot run "
-                  "here; for reads from the client's rack, set it to {}",
-                  selector, kRackAwareSelector));
+  if (auto warning = unknown_selector_warning(config.settings.text("replica.selector.class")))
+    config.warnings.push_back(*std::move(warning));
 }
 
 void warn_of_short_session(NodeConfig& config) {

@@ -51,6 +51,7 @@ class WeeklyWorkTest(unittest.TestCase):
         self.refused("config set log.cleanup.policy=", 2, "no value")
         self.refused("config set node.id=7", 1, "node.id")
         self.refused("config set num.io.threads=16", 0, "has no effect")
+        self.refused("config set replica.selector.class=com.example.Nearest", 0, "has no effect with")
         self.refused("config show --node 9", 1, "node 9")
 
         self.items("node log-level clients=debug --node 3")
