@@ -27,7 +27,8 @@ Outcome move_partition(Context& context) {
   ReassignOptions how = parse_reassign_options(invocation);
   for (const auto& each : placement->moving) {
     if (each.topic != topic || each.partition != *index) continue;
-    if (how.throttle && placement->find(topic, *index)->replicas == *replicas) {
+    if ((how.throttle || invocation.has("--wait")) &&
+        placement->find(topic, *index)->replicas == *replicas) {
       how.awaited = {each};
       return run_reassignments(context, **client, *placement, {}, how);
     }

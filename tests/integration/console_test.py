@@ -226,6 +226,8 @@ class ConsoleTest(unittest.TestCase):
         self.assertIn("Start it, or see its log", self.browser.text(".reasons"))
 
         self.node.millrace("partition", "move", "moving", "0", "--replicas", "1,3")
+        repeated = self.node.millrace("partition", "move", "moving", "0", "--replicas", "1,3", "--wait", "1s", check=False)
+        self.assertIn("run this again", repeated.stderr)  # it has waited for the same reassignment
         self.browser.open(self.base, "reassignments")
         self.browser.wait_for(lambda: self.browser.text("tbody").split()[:6] == ["moving", "0", "1", "2", "1", "3"], "the reassignment")
         self.assert_documented("reassignments", {**self.api("reassignments"), "missing": []})
