@@ -64,7 +64,7 @@ std::string RestoreJob::why_no_backup() const {
     return fmt::format(
         "this cluster has no backup{}; run millrace backup list, or millrace backup now", time);
   const std::string& name = request_.topics.front();
-  if (request_.time_ms < 0 && context_.image().topic(name) != nullptr)
+  if (request_.store.empty() && request_.time_ms < 0 && context_.image().topic(name) != nullptr)
     return fmt::format(
         "no backup has a deleted topic '{}'; for an earlier state of the existing one, use --at "
         "with a time from millrace backup list",
@@ -175,10 +175,10 @@ void RestoreJob::on_checked() {
     response_.topics[i].bytes = static_cast<std::int64_t>(result.bytes);
     if (is_restored(topics_[i]->name)) continue;
     if (!request_.accepts_missing) response_.topics[i].problem = result.problem;
-    if (is_repeated_replacement(response_.topics[i].name))
+    if (is_repeated_restore(response_.topics[i].name))
       response_.topics[i].problem =
-          "the existing topic was restored recently; to replace it again, choose the backup with "
-          "--at";
+          "the existing topic was restored recently; to restore it again, choose the backup with "
+          "--at, and use --as or --replace";
     if (response_.topics[i].problem.empty()) restored_topics_.push_back(topics_[i]);
   }
   response_.problems = check_->offset_problems();
@@ -191,11 +191,12 @@ void RestoreJob::on_checked() {
   back_up_replaced_topics();
 }
 
-/// The newest deleted topic of that name is now the one that the first restore has replaced.
-bool RestoreJob::is_repeated_replacement(const std::string& topic) const {
+/// With --replace, the newest deleted topic of that name is now the one that the first restore has
+/// replaced.
+bool RestoreJob::is_repeated_restore(const std::string& topic) const {
   const controller::Topic* const own = context_.image().topic(topic);
-  return action_ == BackupAction::kRestoreTopic && request_.replaces && request_.time_ms < 0 &&
-         own != nullptr && context_.image().backups().restore_of(own->id) != nullptr;
+  return action_ == BackupAction::kRestoreTopic && request_.time_ms < 0 && own != nullptr &&
+         context_.image().backups().restore_of(own->id) != nullptr;
 }
 
 void RestoreJob::back_up_replaced_topics() {

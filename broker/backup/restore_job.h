@@ -29,7 +29,7 @@ class RestoreJob final : public BackupJob {
   Status choose_topics();
   [[nodiscard]] Status check_other_store() const;
   [[nodiscard]] bool is_restored(const std::string& topic) const;
-  [[nodiscard]] bool is_repeated_replacement(const std::string& topic) const;
+  [[nodiscard]] bool is_repeated_restore(const std::string& topic) const;
   void check_not_adopted();
   void claim_store();
   void check_objects();

@@ -62,7 +62,8 @@ class PendingLastBackup final : public PendingRequestFor<BackupResponse> {
     if (done.response.error_message || !done.response.gaps.empty()) {
       for (const std::size_t place : deleting_->places)
         deleting_->response.responses[place].error_message =
-            "its last backup has failed or is partial, so a restore may lack its last minutes; the "
+            "its last backup has failed or is partial, so a restore may lack its last minutes, or "
+            "all of a new topic; the "
             "node's log has the cause";
     }
     submit_and_wait(context, std::move(deleting_), controller::Command{std::move(command_)},

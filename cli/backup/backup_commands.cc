@@ -53,7 +53,7 @@ Answer<Outcome> show_backup_status(Context& context) {
   CLI_LET(status, send_backup_request(context, {}, "cannot describe the backups"));
   if (status.store.empty())
     return problem({ExitCode::kFailed, "NO_BACKUPS", "", "this cluster makes no backups",
-                    "run millrace backup enable"});
+                    "give the nodes a bucket (millrace.s3.url), and run millrace backup enable"});
   Outcome outcome;
   Json others = Json::array();
   for (const auto& other : status.other_stores) {

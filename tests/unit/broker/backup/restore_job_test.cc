@@ -23,6 +23,7 @@ TEST_CASE(
   REQUIRE(node.equals_twin());
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .replaces = true}),
                    "restored recently");
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}), "restored recently");
   node.write(1);
   node.run(BackupAction::kRestoreTopic,
            {.time_ms = node.broker.now().wall.value(), .topics = {"t"}, .replaces = true});
