@@ -77,15 +77,15 @@ std::string RestoreJob::why_no_backup() const {
           : "");
 }
 
-bool RestoreJob::is_restored(const std::string& topic) const {
+/// The earlier restore from the same store whose topic a repeated cluster restore keeps, or null.
+const controller::Restore* RestoreJob::kept_restore(const std::string& topic) const {
   const controller::Topic* const own = context_.image().topic(topic);
-  const controller::Restore* const restore =
-      own != nullptr ? context_.image().backups().restore_of(own->id) : nullptr;
+  if (action_ != BackupAction::kRestoreCluster || own == nullptr) return nullptr;
+  const controller::Restore* const restore = context_.image().backups().restore_of(own->id);
   // With --replace, the operator may want another backup.
-  return action_ == BackupAction::kRestoreCluster && restore != nullptr &&
-         restore->backup.starts_with(request_.replaces && request_.time_ms >= 0
-                                         ? backup_.name.to_string()
-                                         : request_.store);
+  const std::string prefix =
+      request_.replaces && request_.time_ms >= 0 ? backup_.name.to_string() : request_.store;
+  return restore != nullptr && restore->backup.starts_with(prefix) ? restore : nullptr;
 }
 
 Status RestoreJob::choose_topics() {
@@ -173,8 +173,19 @@ void RestoreJob::on_checked() {
   for (std::size_t i = 0; i < topics_.size(); ++i) {
     const BackupCheck::TopicResult& result = check_->result_of(topics_[i]->id);
     response_.topics[i].bytes = static_cast<std::int64_t>(result.bytes);
-    if (is_restored(topics_[i]->name)) continue;
-    if (!request_.accepts_missing) response_.topics[i].problem = result.problem;
+    if (const controller::Restore* const kept = kept_restore(topics_[i]->name)) {
+      if (kept->backup != backup_.name.to_string())
+        response_.topics[i].problem =
+            "it was already restored from another backup; to replace it, use --at and --replace";
+      continue;
+    }
+    if (!request_.accepts_missing) {
+      response_.topics[i].problem = result.problem;
+    } else if (!result.problem.empty() && response_.gaps.size() < kNamedProblemsMax) {
+      response_.gaps.push_back(
+          fmt::format("{}: {}; its partition may stay offline, see docs/operations/backup.md",
+                      topics_[i]->name, result.problem));
+    }
     if (is_repeated_restore(response_.topics[i].name))
       response_.topics[i].problem =
           "the existing topic was restored recently; to restore it again, choose the backup with "
@@ -210,6 +221,17 @@ void RestoreJob::back_up_replaced_topics() {
     return restore_settings();
   last_backup_ = std::make_unique<BackupRound>(context_, std::move(options));
   last_backup_->start();
+}
+
+void RestoreJob::on_last_backup(BackupJob& backup) {
+  Status outcome = backup.outcome().value_or(Status());
+  if (const auto gaps = backup.take_response().gaps; outcome && !gaps.empty())
+    outcome = fail(ErrorCode::kInvalidRequest, gaps.front());
+  if (outcome) return restore_settings();
+  io_.finish(
+      fail(outcome.error().code, fmt::format("the topic to replace cannot be backed up: {}; try "
+                                             "again, or delete it and choose the backup with --at",
+                                             outcome.error().message)));
 }
 
 void RestoreJob::on_lag(const LagResponse& response) {
@@ -292,13 +314,7 @@ void RestoreJob::on_item(const controller::Command& command, const controller::I
 
 void RestoreJob::on_tick() {
   if (last_backup_ && !last_backup_->outcome()) return last_backup_->on_tick();
-  if (last_backup_) {
-    const Status outcome = *std::exchange(last_backup_, nullptr)->outcome();
-    return outcome ? restore_settings()
-                   : io_.finish(fail(
-                         outcome.error().code,
-                         "the topic to replace cannot be backed up: " + outcome.error().message));
-  }
+  if (last_backup_) return on_last_backup(*std::exchange(last_backup_, nullptr));
   const auto is_restoring = [&](const auto& row) {
     const controller::Topic* const topic = context_.image().topic(row.name);
     return topic != nullptr && row.problem.empty() &&

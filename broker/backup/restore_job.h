@@ -28,7 +28,7 @@ class RestoreJob final : public BackupJob {
   [[nodiscard]] std::string why_no_backup() const;
   Status choose_topics();
   [[nodiscard]] Status check_other_store() const;
-  [[nodiscard]] bool is_restored(const std::string& topic) const;
+  [[nodiscard]] const controller::Restore* kept_restore(const std::string& topic) const;
   [[nodiscard]] bool is_repeated_restore(const std::string& topic) const;
   void check_not_adopted();
   void claim_store();
@@ -36,6 +36,7 @@ class RestoreJob final : public BackupJob {
   void on_checked();
   [[nodiscard]] controller::RestoreTopics restore_command() const;
   void back_up_replaced_topics();
+  void on_last_backup(BackupJob& backup);
   void restore_settings();
   void restore_topics();
   void submit_commands(const JobIo::Done& done);

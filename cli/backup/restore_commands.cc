@@ -113,14 +113,14 @@ std::vector<Option> restore_options(std::vector<Option> options) {
   const auto flag = [](const char* name, const char* text) {
     return Option{.names = name, .text = text, .kind = ValueKind::kFlag};
   };
-  options.insert(
-      options.end(),
-      {backup_time_option(), flag("--replace", "delete an existing topic whose name is needed"),
-       flag("--no-offsets", "leave out the committed offsets of groups"),
-       flag("--accept-missing",
-            "also restore a topic that lacks objects; reads of their records fail"),
-       flag("--dry-run", "show what would be restored, change nothing"), yes_option(),
-       backup_wait_option("1h")});
+  options.insert(options.end(), {backup_time_option(),
+                                 flag("--replace", "delete an existing topic whose name is needed"),
+                                 flag("--no-offsets", "leave out the committed offsets of groups"),
+                                 flag("--accept-missing",
+                                      "also restore a topic that lacks objects; reads of their "
+                                      "records fail, and their partition may stay offline"),
+                                 flag("--dry-run", "show what would be restored, change nothing"),
+                                 yes_option(), backup_wait_option("1h")});
   return options;
 }
 

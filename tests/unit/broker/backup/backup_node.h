@@ -24,7 +24,7 @@ Response await_response(sim::BrokerHarness& broker, std::int16_t version, const 
 inline kafka::ManageBackupsResponse manage(sim::BrokerHarness& broker, kafka::BackupAction action,
                                            kafka::ManageBackupsRequest request = {}) {
   request.action = static_cast<std::int8_t>(action);
-  request.timeout_ms = 6'000;
+  request.timeout_ms = request.replaces ? 20'000 : 6'000;  // the last backup may take 10 s
   return await_response<kafka::ManageBackupsResponse>(broker, 0, request);
 }
 

@@ -100,6 +100,47 @@ TEST_CASE("a backup is partial while a transaction is open, and fails without th
   REQUIRE(node.offset(-1) == 2);
 }
 
+TEST_CASE("a topic is not replaced while its last backup lacks records") {
+  BackupNode node;
+  node.write(5);
+  const std::int64_t time = manage(node.broker, BackupAction::kBackUp).backups.at(0).time_ms;
+  Transactor producer(node, true);
+  producer.topic = "t";
+  producer.write();
+  const kafka::ManageBackupsRequest request{.time_ms = time, .topics = {"t"}, .replaces = true};
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, request),
+                   "offsets 5 to 5 are not uploaded");
+  REQUIRE(node.broker.topic("t").id == node.id.topic_id);
+  node.wait(90);  // the transaction times out
+  REQUIRE(sim::produce(node.broker, {}, {}, 12).error_code == kOk);
+  REQUIRE(node.run(BackupAction::kRestoreTopic, request) == kNoTrouble);
+  REQUIRE(node.offset(-1) == 5);
+}
+
+TEST_CASE("a repeated cluster restore names the topics that are of another backup") {
+  BackupNode old;
+  const auto write_and_back_up = [&] {
+    old.write(5);
+    return manage(old.broker, BackupAction::kBackUp).backups.at(0).time_ms;
+  };
+  const std::int64_t first = write_and_back_up();
+  const std::int64_t second = write_and_back_up();
+  sim::BrokerOptions options = TieredNode::options(3200);
+  options.seed = 99;
+  Fixture fresh(options);
+  fresh.broker.bucket = old.broker.bucket;
+  const auto restore = [&](std::int64_t time) {
+    return trouble_in(manage(
+        fresh.broker, BackupAction::kRestoreCluster,
+        {.store = old.broker.image().tier_store().to_string(), .time_ms = time, .replaces = true}));
+  };
+  REQUIRE(restore(first) == kNoTrouble);
+  REQUIRE(restore(first) == kNoTrouble);
+  REQUIRE_CONTAINS(restore(-1), "already restored from another backup");
+  REQUIRE(restore(second) == kNoTrouble);
+  REQUIRE(sim::list_offset(fresh.broker, "t", -1).offset == Offset(10));
+}
+
 TEST_CASE("a missing or corrupt object is named, and its topic is not restored") {
   BackupNode node;
   node.write(50);
@@ -120,9 +161,9 @@ TEST_CASE("a missing or corrupt object is named, and its topic is not restored")
   REQUIRE_CONTAINS(
       node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .accepts_missing = true}),
       "--no-offsets");
-  REQUIRE(node.run(BackupAction::kRestoreTopic,
-                   {.topics = {"t"}, .skips_offsets = true, .accepts_missing = true}) ==
-          kNoTrouble);
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic,
+                            {.topics = {"t"}, .skips_offsets = true, .accepts_missing = true}),
+                   "may stay offline");
   REQUIRE(node.fetch(0).error_code == KafkaError::kKafkaStorageError);
 }
 

@@ -20,8 +20,9 @@ TEST_CASE(
   std::map<std::string, SharedBytes> hidden;
   for (const std::string& name : node.objects(".data"))
     hidden.insert(node.broker.bucket.objects.extract(name));
-  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .accepts_missing = true}) ==
-          kNoTrouble);
+  REQUIRE_CONTAINS(
+      node.run(BackupAction::kRestoreTopic, {.topics = {"t"}, .accepts_missing = true}),
+      "may stay offline");
   const auto is_offline = [&] {
     const ShardIndex shard = shard_of({node.broker.topic("t").id, PartitionIndex(0)}, 2);
     return std::ranges::any_of(node.broker.shard(shard.value()).partition_stats(),
