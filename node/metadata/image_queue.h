@@ -34,7 +34,7 @@ class ImageQueue {
 
   /// The next image, and the changes of the entry that made it.
   void push(controller::ImagePtr image, const EntryChanges& changes);
-  /// An image that came as a whole: what happened since the last one is not known.
+  /// An image that may skip the deletion of a topic: that of a snapshot, or of a restore.
   void push_after_gap(controller::ImagePtr image);
 
   [[nodiscard]] bool empty() const { return images_.empty(); }
