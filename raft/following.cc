@@ -1,6 +1,7 @@
 #include "raft/following.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "raft/planted.h"
@@ -61,6 +62,9 @@ bool follow(State& state, const Replica& leader, Term term) {
             "two leaders in one term: " + describe(leader));
   if (term > state.hard.term || follower == nullptr || !follower->leader) {
     become_follower(state, term, leader);
+    // A new leader knows no observers, and they would look for it only after an election timeout.
+    for (const Replica& observer : std::exchange(state.former_observers, {}))
+      send(state, observer, LeaderHint{term, leader});
   } else {
     CHECK_MSG(*follower->leader == leader, "two leaders in one term: " + describe(leader));
   }
@@ -108,7 +112,7 @@ void tell_match(State& state) {
 
 void on_leader_hint(State& state, const LeaderHint& m) {
   const auto* follower = std::get_if<Follower>(&state.role);
-  const bool has_one = follower != nullptr && follower->leader;
+  const bool has_one = follower != nullptr && follower->leader && m.term <= state.hard.term;
   const bool looks = follower != nullptr || std::holds_alternative<Prospective>(state.role);
   if (has_one || !looks || m.leader == state.config.self) return;
   // Not followed before it speaks itself: only then it is known to lead.

@@ -52,6 +52,10 @@ void become_follower(State& state, Term term, std::optional<Replica> leader) {
   CHECK(term >= state.hard.term);
   if (auto* old = std::get_if<Leader>(&state.role)) {
     for (const auto& read : old->reads) state.output.reads.push_back({read.token, std::nullopt});
+    state.former_observers.clear();
+    for (const auto& [replica, progress] : old->progress) {
+      if (!voters(state).contains(replica)) state.former_observers.push_back(replica);
+    }
   }
   if (term > state.hard.term) {
     state.hard = {term, kNobody, state.hard.fresh};

@@ -31,6 +31,8 @@ struct State {
   Output output;
   int timed_out_elections = 0;  // as a candidate, since this replica last knew a leader
   Uuid history{};               // zero while no committed entry names one
+  /// The observers that followed this replica while it led, until it knows the next leader.
+  std::vector<Replica> former_observers{};
 };
 
 [[nodiscard]] bool is_voter(const State& state);
