@@ -36,7 +36,7 @@ class AlteredSettingsTest(harness.NodeTest):
         self.assertEqual(self.records("old"), 10)
         self.alter({"log.retention.check.interval.ms": "100"})
         harness.wait_until(lambda: self.records("old") == 0, "old records to go")
-        self.assertIn('msg="an altered setting applies" of=node name=log.retention.check.interval.ms', self.node.log.read_text())
+        self.node.wait_for_log('msg="an altered setting applies" of=node name=log.retention.check.interval.ms')
 
     def test_the_log_level_holds_at_once_and_after_a_restart(self) -> None:
         self.alter({"millrace.log.level": "debug"})

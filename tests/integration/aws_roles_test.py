@@ -145,7 +145,7 @@ class RolesTest(unittest.TestCase):
         self.assertEqual(self.produce(shop), "")
         for role in (Role(self.first, "billing"), namesake):
             self.assertRegex(self.produce(role), "(?i)authoriz")
-            self.assertIn(f"User:{role.arn}", self.node.log.read_text())
+            self.node.wait_for_log(f"User:{role.arn}")
         admin("acl", "create", "--allow-principal", f"User:{namesake.arn}", "--topic", "orders", "--producer")
         self.assertEqual(self.produce(namesake), "")
         self.assertEqual(self.produce(None, **self.sts.new_session(shop).key.environment()), "")

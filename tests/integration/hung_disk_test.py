@@ -62,7 +62,7 @@ class HungDiskTest(unittest.TestCase):
         self.wait_until_replaced(3, "strict")
         harness.wait_until(lambda: "hung disk" in subjects(readiness(hung)["reasons"]), "the node to report that it is not ready")
         self.assertIn("millrace_disk_hung 1", hung.metrics())
-        self.assertIn("the disk is hung", hung.log_text())
+        hung.wait_for_log("the disk is hung")
         writers.wait_for_progress()
 
         self.release_disks()

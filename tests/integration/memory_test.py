@@ -97,7 +97,7 @@ class MemoryTest(unittest.TestCase):
             reader.sendall(fetch_request("t", [0]))
         self.assertEqual(client.produce(large), [1])
         consume(client, fetch_request("t", [0]), 4 * MIB)
-        self.assertIn("other clients need the memory (millrace.inflight.bytes)", node.log_tail(20))
+        node.wait_for_log("other clients need the memory (millrace.inflight.bytes)")
         self.assertNotIn("too slowly", node.log_tail(20))
 
     def test_a_request_that_can_never_fit_names_the_limit(self):

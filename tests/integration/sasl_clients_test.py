@@ -120,7 +120,7 @@ class SaslClientsTest(harness.NodeTest):
                         self.assertIn("Error receiving reply from server", outcome["error"])
                     else:
                         self.assertIn("wrong user name or password", outcome["error"])
-        self.assertIn('msg="a client could not log in" principal=User:ann', self.node.log.read_text())
+        self.node.wait_for_log('msg="a client could not log in" principal=User:ann')
         self.assertNotIn(PASSWORD, self.node.log.read_text())
 
     def test_another_password_ends_a_session_in_the_middle_of_a_fetch(self):
@@ -132,7 +132,7 @@ class SaslClientsTest(harness.NodeTest):
             self.assertEqual(process.stdout.readline(), "record\n")
             set_password(self.node.address, "bob", "new")
             self.assertIn("Disconnected", process.stderr.read())  # until kcat ends, as it does without any broker
-        self.assertIn("user 'bob' was deleted or has another password", self.node.log.read_text())
+        self.node.wait_for_log("user 'bob' was deleted or has another password")
 
     def test_a_client_logs_in_again_between_long_fetches(self):
         outcome = java(self.node.short, TOPIC, "SCRAM-SHA-512", "ann", PASSWORD, str(3 * RELOGIN_SECONDS))

@@ -46,7 +46,7 @@ class SlowDiskTest(unittest.TestCase):
         writers.wait_for_progress()
         disk.tell("rate 0")
         self.cluster.wait_for_replicas(TOPIC)
-        self.assertIn("the disk is fast again", slow.log_text())
+        slow.wait_for_log("the disk is fast again")
         self.assertIn("millrace_disk_slow 0", slow.metrics())
 
         disk.tell("delay 500")

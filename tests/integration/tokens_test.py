@@ -140,7 +140,7 @@ class TokenTest(unittest.TestCase):
             reauthentications = metric(node, "millrace_logins_total") - metric(node, "kafka_server_socket_server_metrics_connection_creation_total")
             self.assertGreater(reauthentications, 0, name)
             self.assertEqual(metric(node, "millrace_refused_logins_total"), 0, node.log_tail())
-            self.assertIn(f"principal=User:{name} mechanism=OAUTHBEARER", node.log.read_text())
+            node.wait_for_log(f"principal=User:{name} mechanism=OAUTHBEARER")
             self.assertIn("no key with the id", authenticate(node.address, old_token))
 
     def test_invalid_tokens_are_refused_with_their_reason(self):
@@ -169,7 +169,7 @@ class TokenTest(unittest.TestCase):
         }
         for reason, token in cases.items():
             self.assertIn(reason, authenticate(node.address, token))
-        self.assertIn("65536", node.log.read_text())
+        node.wait_for_log("65536")
         requests = provider.key_requests
         self.assertIsNotNone(authenticate(node.address, cases["no key with the id 'other'"]))
         self.assertEqual(provider.key_requests, requests)
@@ -181,7 +181,7 @@ class TokenTest(unittest.TestCase):
         node = self.make_node(provider, {"sasl.oauthbearer.jwks.endpoint.refresh.ms": "1000"}).start()
         # An error would make Java clients give up.
         self.assertEqual(authenticate(node.address, provider.token("ann")), "the connection was closed")
-        self.assertIn("the node lacks the token's key", node.log.read_text())
+        node.wait_for_log("the node lacks the token's key")
         status, body = node.readyz()
         self.assertEqual((status, [each["subject"] for each in json.loads(body)["warnings"]]), (200, ["identity provider"]))
         provider.start()

@@ -55,8 +55,8 @@ class UnreadableRecordsTest(unittest.TestCase):
             file.write(bytes([byte ^ 16]))
 
         self.assertEqual(read_all(self.cluster.address), values)
-        self.assertIn("a replica has damaged records", leader.log_text())
-        self.assertIn(damaged.name, leader.log_text())
+        leader.wait_for_log("a replica has damaged records")
+        leader.wait_for_log(damaged.name)
         self.cluster.wait_for_replicas(TOPIC)
         harness.wait_until(lambda: len({self.stored(node) for node in self.cluster.nodes}) == 1, "the same bytes on every node")
         self.assertEqual(read_all(self.cluster.address), values)

@@ -56,7 +56,7 @@ class WeeklyWorkTest(unittest.TestCase):
 
         self.items("node log-level clients=debug --node 3")
         self.assertEqual([row for row in self.items("node log-level", "node_id", "logger", "level") if "debug" in row], [(3, "clients", "debug")])
-        self.assertIn("a client connected", self.cluster.node(3).log_text())
+        self.cluster.node(3).wait_for_log("a client connected")
         self.assertEqual(set(self.items("node log-level clients=default", "level")), {("info",)})
         self.refused("node log-level clients=loud", 1, "LOUD")
 

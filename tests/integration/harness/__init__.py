@@ -167,6 +167,10 @@ class Node:
         except OSError:
             return "(no log)"
 
+    def wait_for_log(self, text: str) -> None:
+        """Waits for `text` in the log. A client can see an event, such as a closed connection, before the node logs it."""
+        wait_until(lambda: text in self.log.read_text(errors="replace"), lambda: f"{text!r} in the log:\n{self.log_tail()}")
+
     def metrics(self):
         with urllib.request.urlopen(f"http://{self.http}/metrics", timeout=5) as answer:
             return answer.read().decode()
