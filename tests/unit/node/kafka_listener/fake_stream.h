@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <memory>
 #include <string>
 
 #include "base/bytes.h"
@@ -22,6 +23,8 @@ struct FakePeer {
   bool wants_read = false;
   bool wants_write = false;
   ByteStream::Events* events = nullptr;
+  /// Expires with the peer, which a test may destroy before the node closes its connections.
+  std::shared_ptr<void> lifetime = std::make_shared<bool>();
 
   /// Delivers what was waited for, as a loop would.
   void run() {
@@ -41,7 +44,7 @@ struct FakePeer {
 
 class FakeStream final : public ByteStream {
  public:
-  explicit FakeStream(FakePeer& peer) : peer_(peer) {}
+  explicit FakeStream(FakePeer& peer) : peer_(peer), peer_lifetime_(peer.lifetime) {}
   ~FakeStream() override { FakeStream::close(); }
 
   void set_events(Events* events) override { peer_.events = events; }
@@ -83,10 +86,13 @@ class FakeStream final : public ByteStream {
     CHECK(!peer_.wants_write);
     peer_.wants_write = true;
   }
-  void close() override { peer_.node_closed = true; }
+  void close() override {
+    if (!peer_lifetime_.expired()) peer_.node_closed = true;
+  }
 
  private:
   FakePeer& peer_;
+  std::weak_ptr<void> peer_lifetime_;
 };
 
 }  // namespace millrace::node
