@@ -87,7 +87,12 @@ function(millrace_test name)
     # these libraries are therefore ignored. Races in our code are still reported.
     set(environment TSAN_OPTIONS=ignore_noninstrumented_modules=1)
   endif()
-  millrace_add_test(${name} TIMEOUT 1200 SECONDS ${arg_SECONDS} COMMAND ${name} LABELS ${arg_LABELS}
+  set(timeout 1200)
+  if(MILLRACE_SANITIZER MATCHES "address")
+    # The broker's library is not optimised in that build, so its tests take over 30 times as long.
+    set(timeout 3600)
+  endif()
+  millrace_add_test(${name} TIMEOUT ${timeout} SECONDS ${arg_SECONDS} COMMAND ${name} LABELS ${arg_LABELS}
     ENVIRONMENT ${environment})
 endfunction()
 
