@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 
+#include <ios>
 #include <limits>
 
 #include "cli/commands/commands.h"
@@ -83,6 +84,18 @@ Problem too_long(long long line_number) {
           ""};
 }
 
+/// Stream buffers report a failed read, as of a directory, with an exception.
+template <class T, class Read>
+Answer<T> read_standard_input(Read read) {
+  try {
+    return read();
+  } catch (const std::ios_base::failure& failure) {
+    return problem({ExitCode::kFailed, "IO_ERROR", "",
+                    "cannot read standard input: " + failure.code().message(),
+                    "redirect it from a readable file or a pipe"});
+  }
+}
+
 /// Returns how many records are empty because their lines were.
 template <class AnyProducer>
 long long send_input(Context& context, const LineRules& rules, TextLines& lines,
@@ -94,12 +107,13 @@ long long send_input(Context& context, const LineRules& rules, TextLines& lines,
   long long blank = 0;
   std::string line;
   for (long long number = 1; number <= limit && !context.interrupted(); ++number) {
-    const auto read = raw ? read_all(context.io().in, line) : lines.next(line);
-    if (read == LineRead::kEnd) break;
-    if (read == LineRead::kTooLong) {
-      producer.fail(too_long(number));
+    const auto read = read_standard_input<LineRead>(
+        [&] { return raw ? read_all(context.io().in, line) : lines.next(line); });
+    if (!read || *read == LineRead::kTooLong) {
+      producer.fail(read ? too_long(number) : read.error());
       break;
     }
+    if (*read == LineRead::kEnd) break;
     if (!raw && line.empty()) ++blank;
     auto record = record_of(line, rules);
     if (record) {
@@ -183,8 +197,8 @@ Outcome produce(Context& context) {
                             .acks = invocation.text_or("--acks", "all")};
   if (!partitions.empty()) options.partition = static_cast<std::int32_t>(partitions.front());
   if (invocation.text_or("--format", "line") != "raw") {
-    if (const auto readable = lines.check_encoding(); !readable)
-      return Outcome::failed(readable.error());
+    const auto readable = read_standard_input<void>([&] { return lines.check_encoding(); });
+    if (!readable) return Outcome::failed(readable.error());
   }
   if (has_condition(invocation)) {
     auto producer =

@@ -107,6 +107,15 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
         self.assertEqual(self.ok("consume", self.topic, "-e", "-f", "%p/%o [%k] [%s] %S %h\n"),
                          "0/0 [k] [v] 1 a=1,a=2\n0/1 [] [plain] 5 a=1,a=2\n0/2 [k] [] -1 a=1,a=2\n")
 
+    def test_produce_reports_unreadable_input(self):
+        self.create()
+        for input_format in ("line", "raw"):
+            done = harness.run(["sh", "-c", 'exec "$@" </', "sh", str(harness.BIN / "millrace"), "-b", CLUSTER or self.node.address,
+                                "produce", self.topic, "--format", input_format], check=False)
+            self.assertEqual(done.returncode, 1, done.stderr)
+            self.assertIn("cannot read standard input: Is a directory", " ".join(done.stderr.split()))
+        self.assertEqual(self.ok("consume", self.topic, "-e"), "")
+
     def test_a_refused_record_says_what_it_lacks(self):
         self.ok("topic", "create", self.topic, "-c", "cleanup.policy=compact")
         command = [str(harness.BIN / "millrace"), "-b", self.node.address, "produce", self.topic]
