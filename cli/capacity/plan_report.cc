@@ -25,6 +25,13 @@ std::string rough_time(double seconds) {
   return fmt::format("{:.0f} days", seconds / 86'400);
 }
 
+/// Avoids the exponent that {:g} gives to very small and very large numbers.
+std::string throughput_text(double bytes_per_second) {
+  if (bytes_per_second < 1e3) return fmt::format("{:.0f} B/s", bytes_per_second);
+  if (bytes_per_second < 1e9) return fmt::format("{:.4g} MB/s", bytes_per_second / 1e6);
+  return fmt::format("{:.0f} MB/s", bytes_per_second / 1e6);
+}
+
 Json plan_json(const Workload& load, const CapacityPlan& plan, const Prices& prices) {
   Json limits = Json::array();
   for (const auto& each : plan.limits) {
@@ -126,11 +133,10 @@ std::vector<std::string> plan_lines(const Workload& load, const CapacityPlan& pl
       fmt::format("plan:      {} x {} ({} in each zone), each with gp3 of {} GiB and {} MiB/s: {}",
                   plan.nodes, plan.instance, plan.nodes / kZones, plan.volume_gib,
                   plan.volume_mibps, plan_verdict(plan)),
-      fmt::format("workload:  {:.4g} MB/s, peak {:.4g} MB/s, read {:.3g} times; {} kept, "
-                  "replication factor {}",
-                  load.bytes_per_second / 1e6, load.peak_bytes_per_second / 1e6,
-                  load.consumer_groups, bytes_text(std::llround(load.retained_bytes)),
-                  load.replication),
+      fmt::format("workload:  {}, peak {}, read {:.3g} times; {} kept, replication factor {}",
+                  throughput_text(load.bytes_per_second),
+                  throughput_text(load.peak_bytes_per_second), load.consumer_groups,
+                  bytes_text(std::llround(load.retained_bytes)), load.replication),
       disk_line(load, plan),
       fmt::format(
           "memory:    each node needs {}; consumers more than {} behind read from the disks",

@@ -52,6 +52,14 @@ TEST_CASE("a plan fits up to 80 % of its tightest limit") {
   REQUIRE(plan_capacity(load, {}, prices).cost.consumers == 0);
 }
 
+TEST_CASE("a plan prints very small and very large rates without an exponent") {
+  const auto result =
+      test::run_cli(test::split_line("capacity plan --ingress 72B/s --peak 12GB/s --retention 1d"));
+  const std::string text = result.out + result.err;
+  CAPTURE(text);
+  REQUIRE(text.find("72 B/s, peak 12000 MB/s") != std::string::npos);
+}
+
 TEST_CASE("small batches need disk bandwidth for the journal") {
   const std::string load = "--ingress 60MB/s --retention 1d --partitions 1000 --nodes-per-az 1";
   REQUIRE(plan_item(load)["instance_type"] == "m7g.2xlarge");
