@@ -15,6 +15,7 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
 #include "controller/controller.h"
 #include "controller/metadata/apply.h"
 #include "controller/metadata/codec.h"
@@ -200,17 +201,19 @@ void measure_loss(Bench& bench, Figures& figures) {
       held += std::count(partition.isr.begin(), partition.isr.end(), NodeId(1)) != 0 ? 1 : 0;
     }
   }
-  for (int i = 0; i < 6; ++i) {
+  Controller::Output output;
+  double decide = 0;
+  const auto deadline = bench.now() + std::chrono::minutes(1);
+  while (!controller.speculative()->broker(NodeId(1))->fenced) {
+    CHECK_MSG(bench.now() < deadline, "the silent broker was not fenced");
     bench.now() += std::chrono::milliseconds(500);
     for (std::int32_t id = 2; id <= bench.brokers(); ++id) {
       const auto epoch = bench.image().broker(NodeId(id))->epoch;
       bench.run(BrokerHeartbeat{NodeId(id), epoch, Offset(0)});
     }
-    if (i < 5) (void)controller.tick(bench.now());
+    decide = ms_of([&] { output = controller.tick(bench.now()); });
   }
-  Controller::Output output;
   std::vector<std::uint8_t> bytes;
-  const auto decide = ms_of([&] { output = controller.tick(bench.now()); });
   if (!output.append) std::abort();
   const auto encoded = ms_of([&] { bytes = encode(*output.append); });
   const auto before = bench.controller().committed();
