@@ -53,6 +53,7 @@ class Release:
     def print_unready_pods(self):
         for pod in self.pods().keys() - self.ready_pods():
             print(pod, "is not ready:", self.log(pod)[-3000:], flush=True)
+            print(self.kubectl("events", "--for", f"pod/{pod}", check=False).stdout, self.kubectl("get", "pvc", check=False).stdout, flush=True)
 
     def shell(self, script, check=True):
         return self.cluster.box.run("-C", self.directory, f"IMAGE={kubernetes.IMAGE}", "bash", "-ec", script, check=check, seconds=600)

@@ -2,6 +2,7 @@
 """Follows docs/operations/kubernetes.md on a real Kubernetes. Uses the cluster of `kubernetes.py start`, if that runs."""
 
 import contextlib
+import json
 import os
 import pathlib
 import ssl
@@ -137,8 +138,18 @@ class KubernetesTest(unittest.TestCase):
         self.assertEqual(release.ready_pods(), set())
         release.run_page("helm uninstall")
         self.kubectl("label", "node/node3", f"{ZONE_LABEL}=zone-3")
-        release.helm("install", "--wait")
+        self.install_with_two_volumes_in_one_zone()
         release.shell(f"millrace -b {release.address} cluster health --wait 1m")
+
+    def install_with_two_volumes_in_one_zone(self):
+        """The scheduler sometimes chooses such a volume, if it places the pod without a volume before the others."""
+        release = self.release
+        [claim] = self.kubectl("get", "pvc", "-o", 'jsonpath={.items[?(@.status.phase=="Pending")].metadata.name}').stdout.split()
+        self.kubectl("patch", "pvc", claim, "-p", json.dumps({"spec": {"volumeName": release.cluster.add_volume("node1").name}}))
+        release.helm("install")
+        wait_until(lambda: "PersistentVolume's node affinity" in self.kubectl("describe", "pods").stdout, "a pod cannot join its volume")
+        self.kubectl("delete", f"pvc/{claim}", f"pod/{claim.removeprefix('data-')}")
+        wait_until(lambda: len(release.ready_pods()) == 3, "all pods are ready")
 
     def test_outside_clients_a_bucket_and_new_certificates(self):
         release = self.release
