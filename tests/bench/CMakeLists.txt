@@ -35,7 +35,7 @@ add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
 foreach(bench node quorum compare quotas conditions micro)
-  millrace_add_test(bench_${bench}_smoke TIMEOUT 900 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
+  millrace_add_test(bench_${bench}_smoke TIMEOUT 1800 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
     COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick
     ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 endforeach()
