@@ -32,7 +32,7 @@ words are in the names). What was there before is kept under the time of its sta
 never judges.
 
 examples:
-  ./dev bench compare --quick              does everything run? up to 15 minutes, no figures to speak of
+  ./dev bench compare --quick              does everything run? about 15 minutes, no figures to speak of
   ./dev bench compare --only produce --only rate-10
   ./dev bench compare --list               the names that --only takes
   ./dev bench compare --resume             goes on where an interrupted run ended
