@@ -179,8 +179,11 @@ void FaultInjector::keep_a_follower_down(const SimBroker& but) {
   for (auto& [id, broker] : cluster_.brokers()) {
     if (id == leader || id == but.machine.id || !broker.process) continue;
     cluster_.crash(broker, Death::kKilled);
-    cluster_.scheduler().after(kDownMax + Duration(random_.between(1, kCutMax.count())),
-                               [this, &broker] { cluster_.start(broker); });
+    const Duration downtime = kDownMax + Duration(random_.between(1, kCutMax.count()));
+    // heal() starts all brokers. After it, a scenario may keep this one down on purpose.
+    cluster_.scheduler().after(downtime, [this, &broker] {
+      if (is_active_) cluster_.start(broker);
+    });
     return;
   }
 }
