@@ -59,7 +59,6 @@ Status SegmentRewrite::add(const kafka::BatchHeader& header, ByteView batch) {
 /// Borrows from the reserve only just before the write: otherwise producers would take the space.
 template <class Write>
 Status SegmentRewrite::with_space(std::uint64_t bytes, Write write) const {
-  constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
   Status written = write();
   while (!written && written.error().code == ErrorCode::kNoSpace && may_borrow_ &&
          borrow_from_reserve(files_, directory_of(segment_.files->directory),

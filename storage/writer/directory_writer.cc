@@ -4,6 +4,7 @@
 
 #include "storage/whole_file.h"
 #include "storage/writer/log_restart.h"
+#include "storage/writer/space_reserve.h"
 
 namespace millrace::storage {
 
@@ -189,8 +190,15 @@ void DirectoryWriter::execute(WriterLog&, ReplaceFileOp& op) {
 void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
   if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
-    const Status written = write_urgent_snapshot(files_, snapshot->first, snapshot->second.content);
-    // On a full disk the deletion goes on, as it frees space, and a checkpoint writes the snapshot.
+    const ByteView content = snapshot->second.content;
+    Status written = write_urgent_snapshot(files_, snapshot->first, content);
+    while (!written && written.error().code == ErrorCode::kNoSpace &&
+           borrow_from_reserve(files_, directory_, content.size() + kFileOverheadBytes)) {
+      must_refill_reserve_ = true;
+      written = write_urgent_snapshot(files_, snapshot->first, content);
+    }
+    // If the reserve is used up, the deletion goes on, as it frees space, and a checkpoint writes
+    // the snapshot.
     if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
     // A running checkpoint may still write an older snapshot of the same name over this one.
     if (written && !is_checkpoint_running_) deferred_.erase(snapshot);
@@ -235,6 +243,7 @@ void DirectoryWriter::execute(WriterLog& log, RestartOp& op) {
 void DirectoryWriter::change_files() {
   if (!quiet() || fenced_ || !check(file_changes_.apply(events_))) return;
   for (const DeleteSegmentsOp& op : file_changes_.deletions()) waiting_.insert(op.log.id);
+  if (must_refill_reserve_) must_refill_reserve_ = !refill_reserve(files_, directory_);
 }
 
 bool DirectoryWriter::wants_checkpoint() const {

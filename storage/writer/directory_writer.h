@@ -179,6 +179,7 @@ class DirectoryWriter {
   bool checkpoint_awaited_ = false;       // see SealSegmentOp
   std::uint64_t bytes_checkpointed_ = 0;  // of counters_.bytes_written, when the last one began
   bool may_borrow_space_ = false;         // for the next checkpoint
+  bool must_refill_reserve_ = false;      // after a deletion has borrowed from it
   bool has_released_journal_ = false;     // of the last checkpoint
   bool has_later_operations_ = false;     // that it does not cover
   WriterCounters counters_;

@@ -48,13 +48,14 @@ bool borrow_from_reserve(FileSystem& files, const std::string& directory, std::u
   return size > 0 && (*file)->truncate(size - std::min(size, bytes)) && (*file)->sync();
 }
 
-void refill_reserve(FileSystem& files, const std::string& directory) {
+bool refill_reserve(FileSystem& files, const std::string& directory) {
   const auto file = files.open(reserve_path(directory), OpenMode::kReadWrite);
-  if (!file) return;
+  if (!file) return true;
   const std::uint64_t goal = reserve_goal(files, directory).value_or(0);
   for (std::uint64_t size = (*file)->size().value_or(goal); size < goal; size += kReserveBytesMin) {
-    if (!(*file)->allocate(size, std::min(kReserveBytesMin, goal - size), false)) return;
+    if (!(*file)->allocate(size, std::min(kReserveBytesMin, goal - size), false)) return false;
   }
+  return true;
 }
 
 Status release_space(FileSystem& files, const std::string& directory) {

@@ -20,6 +20,8 @@ inline constexpr std::uint64_t kReserveBytesMin = 1 << 20;
 
 /// What does not fit is tried again less one part in so many.
 inline constexpr std::uint64_t kReserveStep = 8;
+/// What a write may need beyond its bytes, for the file system's own structures.
+inline constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
 
 /// How much to reserve in `directory`'s file system. Errors: those of FileSystem::space.
 Result<std::uint64_t> reserve_goal(FileSystem& files, const std::string& directory);
@@ -33,8 +35,8 @@ Result<std::uint64_t> reserve_space(FileSystem& files, const std::string& direct
 /// Gives up so much of it, or what is left, for a write that brings more space back. False when
 /// nothing was given up.
 bool borrow_from_reserve(FileSystem& files, const std::string& directory, std::uint64_t bytes);
-/// Takes back what was borrowed, if there is room for it.
-void refill_reserve(FileSystem& files, const std::string& directory);
+/// Takes back what was borrowed, if there is room for it. Returns false if there was not.
+bool refill_reserve(FileSystem& files, const std::string& directory);
 
 /// Gives it up; nothing when nothing is reserved.
 Status release_space(FileSystem& files, const std::string& directory);

@@ -3,6 +3,7 @@
 #include "storage/journal_redo.h"
 #include "storage/whole_file.h"
 #include "storage/writer/merge_appends.h"
+#include "storage/writer/space_reserve.h"
 #include "tests/support/catch.h"
 #include "tests/support/sim_file_system.h"
 
@@ -257,7 +258,19 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     delete_records();
     REQUIRE_OK(sync_and_rename(f.files, {&staged.value(), 1}));
   }
-  SECTION("a full disk leaves the snapshot to a checkpoint, and the deletion goes on") {
+  SECTION("on a full disk it borrows from the reserve, and refills it after the deletion") {
+    f.files.set_capacity(2 * kReserveShare * kReserveBytesMin);
+    const std::uint64_t reserved = reserve_space(f.files, "/d", 2 * kReserveBytesMin).value();
+    f.files.fail_call(0, ErrorCode::kNoSpace);
+    delete_records();
+    REQUIRE_FALSE(f.writer->has_deferred_files());
+    REQUIRE(f.files.size_of("/d/.reserve") < reserved);
+    REQUIRE(f.round());
+    REQUIRE(f.files.size_of("/d/.reserve") == reserved);
+    f.files.power_cut();
+    REQUIRE(f.files.size_of(path) == 3);
+  }
+  SECTION("without space or a reserve, the deletion leaves the snapshot to a checkpoint") {
     f.files.fail_call(0, ErrorCode::kNoSpace);
     delete_records();
     REQUIRE(f.writer->has_deferred_files());
