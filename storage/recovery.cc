@@ -75,11 +75,18 @@ class Recovery {
     return files_.remove_file(path);
   }
 
+  /// Whether `name` is the temporary file of a segment or snapshot. Its offset may never recur, so
+  /// no later write would replace it.
+  static bool is_unfinished_file(std::string_view name) {
+    return name.ends_with(".tmp") && offset_in(name, name.substr(name.find('.')));
+  }
+
   Status list() {
     ASSIGN_OR_RETURN(const auto names, files_.list(input_.directory));
     for (const std::string& name : names) {
       // A compaction that the journal knows of has given its files their names before.
-      if (name.ends_with(kDeletedSuffix) || name.find(kCompactedMark) != std::string::npos) {
+      if (name.ends_with(kDeletedSuffix) || name.find(kCompactedMark) != std::string::npos ||
+          is_unfinished_file(name)) {
         RETURN_IF_ERROR(remove_file(in_directory(name)));
       } else if (const auto base = offset_in(name, ".log")) {
         bases_.push_back(*base);

@@ -431,6 +431,9 @@ TEST_CASE("recovery: unknown files stay, half-finished deletions are finished") 
   write_file(driver.disk(), stranger, as_bytes("hello"));
   write_file(driver.disk(), almost, as_bytes("hello"));
   write_file(driver.disk(), path_of(0, ".log") + ".deleted", as_bytes("x"));
+  const auto unfinished = {".snapshot.tmp", ".snapshot.urgent.tmp", ".index.tmp"};
+  for (const char* suffix : unfinished)
+    write_file(driver.disk(), path_of(7, suffix), as_bytes("x"));
   auto input = driver.input();
   input.log_start = Offset(30);
   REQUIRE_OK(driver.disk().remove_file(path_of(0, ".sum")));  // a deletion was under way
@@ -445,6 +448,7 @@ TEST_CASE("recovery: unknown files stay, half-finished deletions are finished") 
   REQUIRE(now.contains(almost));
   REQUIRE_FALSE(now.contains(path_of(0, ".log")));
   REQUIRE_FALSE(now.contains(path_of(0, ".log") + ".deleted"));
+  for (const char* suffix : unfinished) REQUIRE_FALSE(now.contains(path_of(7, suffix)));
 }
 
 TEST_CASE("recovery: a log start above everything that is left") {
