@@ -337,6 +337,7 @@ void ClusterMember::update_readiness() {
   if (is_registered) now.is_fenced = broker->fenced;
   if (!quorum_.core().leader()) now.leaderless = millrace::node::describe(standing());
   if (peers_) now.certificate = peers_->certificate();
+  now.is_lease_expired = life_.is_lease_expired();
   membership_.update(clock_.now(), now);
 }
 

@@ -6,6 +6,10 @@ namespace {
 constexpr const char* kFencedSubject = "fenced";
 constexpr const char* kQuorumSubject = "quorum";
 constexpr const char* kCertificateSubject = "certificate";
+constexpr const char* kLeaseSubject = "lease";
+constexpr const char* kLeaseExpired =
+    "this node's lease has expired, so it rejects produce requests for partitions that may have "
+    "another leader by now; check the quorum's leader and the network to it";
 
 bool has_expired(const std::optional<CertificateSample>& certificate) {
   return certificate && certificate->state == CertificateState::kExpired;
@@ -16,6 +20,7 @@ bool has_expired(const std::optional<CertificateSample>& certificate) {
 MembershipReadiness::~MembershipReadiness() {
   readiness_.set_warning(kQuorumSubject, nullptr);
   readiness_.set_warning(kCertificateSubject, nullptr);
+  readiness_.set_warning(kLeaseSubject, nullptr);
 }
 
 void MembershipReadiness::update(MonotonicTime now, const MembershipState& standing) {
@@ -24,6 +29,7 @@ void MembershipReadiness::update(MonotonicTime now, const MembershipState& stand
   warn(kQuorumSubject, quorum_, has_served_ ? leaderless : "");
   warn(kCertificateSubject, certificate_,
        standing.certificate ? standing.certificate->problem : "");
+  warn(kLeaseSubject, lease_, standing.is_lease_expired ? kLeaseExpired : "");
   const auto excluded = has_served_ ? exclusion(standing, leaderless) : "";
   if (excluded == exclusion_) return;
   exclusion_ = excluded;

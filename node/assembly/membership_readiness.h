@@ -14,7 +14,8 @@ namespace millrace::node {
 inline constexpr Duration kLeaderlessNotice = std::chrono::seconds(10);
 
 /// Updates /readyz with the node's membership in the cluster after startup. A fenced broker leads
-/// no partition and is not ready. A quorum without a leader and a certificate problem are warnings.
+/// no partition and is not ready. A quorum without a leader, an expired lease and a certificate
+/// problem are warnings.
 ///
 /// Owner: ClusterMember. On the metadata loop.
 class MembershipReadiness {
@@ -27,6 +28,7 @@ class MembershipReadiness {
     /// Set while this node knows of no quorum leader: the text of describe(QuorumStanding).
     std::optional<std::string> leaderless = std::nullopt;
     std::optional<CertificateSample> certificate = std::nullopt;
+    bool is_lease_expired = false;
   };
 
   explicit MembershipReadiness(Readiness& readiness) : readiness_(readiness) {}
@@ -50,6 +52,7 @@ class MembershipReadiness {
   std::string exclusion_;
   std::string quorum_;
   std::string certificate_;
+  std::string lease_;
 };
 
 }  // namespace millrace::node

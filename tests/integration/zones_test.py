@@ -104,6 +104,7 @@ class ZonesTest(ZonesUnderLoad):
             harness.wait_until(lambda: self.leading_zones() == {2, 3}, "the other zones to lead")
             self.wait_for_progress()
             self.assertIn("\nmillrace_lease_expired 1", self.cluster.node(1).metrics())
+            self.assertIn("lease has expired", self.cluster.node(1).readyz()[1])
             harness.wait_until(lambda: {each["subject"] for each in self.health()["reasons"] if each["kind"] == "link_broken"} == {"node 1", "node 4"},
                                lambda: f"health to name the broken links: {self.health()}")
             self.assertNotIn("no_quorum_leader", [each["kind"] for each in self.health(self.cluster.node(4))["reasons"]])

@@ -50,6 +50,16 @@ TEST_CASE("a certificate gives a warning before and after it expires") {
   REQUIRE(contains(readiness, "\"warnings\":[]"));
 }
 
+TEST_CASE("an expired lease gives a warning until it is renewed") {
+  Readiness readiness;
+  MembershipReadiness membership(readiness);
+  membership.update({}, {.is_fenced = false, .is_lease_expired = true});
+  REQUIRE(readiness.is_ready());
+  REQUIRE(contains(readiness, R"("subject":"lease")"));
+  membership.update({}, {.is_fenced = false});
+  REQUIRE(contains(readiness, "\"warnings\":[]"));
+}
+
 TEST_CASE("without a leader a node serves on, unless it is the one that is cut off") {
   Readiness readiness;
   MembershipReadiness membership(readiness);
