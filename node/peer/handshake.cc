@@ -27,7 +27,7 @@ Status check_certificate(const HandshakeRules& rules, NodeId node,
   if (name.node == node) return {};
   return refuse(fmt::format(
       "a node says it is node {} with the certificate of node {}; give it its own, from "
-      "'millrace tls issue --node {} --cluster-id {}'",
+      "'millrace tls issue --node {} --cluster-id {} --dir CA_DIR'",
       node.value(), name.node.value(), node.value(), rules.cluster_id.to_string()));
 }
 

@@ -30,7 +30,7 @@ tl::unexpected<Error> bad(std::string message) {
 }
 
 std::string how_to_issue(const CertifiedName& self) {
-  return fmt::format("make one with 'millrace tls issue --node {} --cluster-id {}'",
+  return fmt::format("make one with 'millrace tls issue --node {} --cluster-id {} --dir CA_DIR'",
                      self.node.value(),
                      self.cluster_id.is_zero() ? "ID" : self.cluster_id.to_string());
 }
@@ -212,7 +212,7 @@ Status judge(TlsTexts& texts, const PeerTls& files, const CertifiedName& self, T
   if (X509_check_private_key(&certificate, key.get()) != 1) {
     return bad(fmt::format(
         "the key '{}' does not belong to the certificate '{}'; use the two files "
-        "of one 'millrace tls issue --node {} --cluster-id {}'",
+        "of one 'millrace tls issue --node {} --cluster-id {} --dir CA_DIR'",
         files.key_file, files.certificate_file, self.node.value(), self.cluster_id.to_string()));
   }
   RETURN_IF_ERROR(check_chain(chain, ca, files, self));

@@ -98,7 +98,7 @@ TEST_CASE("the files of a node are judged in one sentence each") {
       {"another node", [&](PeerTls&) { ca.issue(prefix, {kCluster, NodeId(2)}); },
        "belongs to node 2, this is node 1; make one with 'millrace tls issue --node 1 "
        "--cluster-id " +
-           kCluster.to_string() + "'"},
+           kCluster.to_string() + " --dir CA_DIR'"},
   };
   for (const auto& [what, spoil, sentence] : cases) {
     INFO(what);
