@@ -56,15 +56,10 @@ Status SegmentRewrite::add(const kafka::BatchHeader& header, ByteView batch) {
   return buffer_.size() < kBufferBytes ? Status() : write_buffer();
 }
 
-/// Borrows from the reserve only just before the write: otherwise producers would take the space.
 template <class Write>
 Status SegmentRewrite::with_space(std::uint64_t bytes, Write write) const {
-  Status written = write();
-  while (!written && written.error().code == ErrorCode::kNoSpace && may_borrow_ &&
-         borrow_from_reserve(files_, directory_of(segment_.files->directory),
-                             bytes + kFileOverheadBytes))
-    written = write();
-  return written;
+  if (!may_borrow_) return write();
+  return write_with_reserve(files_, directory_of(segment_.files->directory), bytes, write);
 }
 
 Status SegmentRewrite::write_buffer() {

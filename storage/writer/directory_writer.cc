@@ -191,12 +191,12 @@ void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
   if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
     const ByteView content = snapshot->second.content;
-    Status written = write_urgent_snapshot(files_, snapshot->first, content);
-    while (!written && written.error().code == ErrorCode::kNoSpace &&
-           borrow_from_reserve(files_, directory_, content.size() + kFileOverheadBytes)) {
-      must_refill_reserve_ = true;
-      written = write_urgent_snapshot(files_, snapshot->first, content);
-    }
+    int attempts = 0;
+    const Status written = write_with_reserve(files_, directory_, content.size(), [&] {
+      ++attempts;
+      return write_urgent_snapshot(files_, snapshot->first, content);
+    });
+    if (attempts > 1) must_refill_reserve_ = true;
     // If the reserve is used up, the deletion goes on, as it frees space, and a checkpoint writes
     // the snapshot.
     if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());

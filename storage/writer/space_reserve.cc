@@ -5,6 +5,9 @@
 namespace millrace::storage {
 namespace {
 
+/// What a write may need beyond its bytes, for the file system's own structures.
+constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
+
 std::string reserve_path(const std::string& directory) {
   return directory + "/.reserve";
 }
@@ -46,6 +49,15 @@ bool borrow_from_reserve(FileSystem& files, const std::string& directory, std::u
   const auto file = files.open(reserve_path(directory), OpenMode::kReadWrite);
   const std::uint64_t size = file ? (*file)->size().value_or(0) : 0;
   return size > 0 && (*file)->truncate(size - std::min(size, bytes)) && (*file)->sync();
+}
+
+Status write_with_reserve(FileSystem& files, const std::string& directory, std::uint64_t bytes,
+                          const std::function<Status()>& write) {
+  Status written = write();
+  while (!written && written.error().code == ErrorCode::kNoSpace &&
+         borrow_from_reserve(files, directory, bytes + kFileOverheadBytes))
+    written = write();
+  return written;
 }
 
 bool refill_reserve(FileSystem& files, const std::string& directory) {

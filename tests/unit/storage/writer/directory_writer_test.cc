@@ -270,6 +270,21 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     f.files.power_cut();
     REQUIRE(f.files.size_of(path) == 3);
   }
+  SECTION("if another file has taken the space, a later round refills the reserve") {
+    f.files.set_capacity(2 * kReserveShare * kReserveBytesMin);
+    const std::uint64_t reserved = reserve_space(f.files, "/d", 2 * kReserveBytesMin).value();
+    f.files.fail_call(0, ErrorCode::kNoSpace);
+    delete_records();
+    const auto other = f.files.open("/other", OpenMode::kCreateReadWrite).value();
+    const auto [total_bytes, free_bytes] = f.files.space("/d").value();
+    REQUIRE_OK(other->allocate(0, free_bytes, false));
+    REQUIRE(f.round());
+    REQUIRE(f.files.size_of("/d/.reserve") < reserved);
+    f.files.set_capacity(total_bytes + kReserveBytesMin);
+    f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {}, Offset(1), {}, {}});
+    REQUIRE(f.round());
+    REQUIRE(f.files.size_of("/d/.reserve") == reserve_goal(f.files, "/d").value());
+  }
   SECTION("without space or a reserve, the deletion leaves the snapshot to a checkpoint") {
     f.files.fail_call(0, ErrorCode::kNoSpace);
     delete_records();
