@@ -11,6 +11,10 @@ final class OffsetRetention {
 
   private OffsetRetention() {}
 
+  private static int topicsWithOffsets(Client client, String group) throws Exception {
+    return client.<OffsetFetchResponseData>call(OFFSET_FETCH, 9, GroupRequests.fetch(group)).groups().get(0).topics().size();
+  }
+
   private static void offsetsExpire(Client client) throws Exception {
     try (Client consumer = client.another("consumer")) {
       String member = Setup.stableMember(consumer, "active", "A");
@@ -22,11 +26,8 @@ final class OffsetRetention {
       client.ask("commit without a member", OFFSET_COMMIT, 9, GroupRequests.commit("simple", "t1", "x", 0));
       Setup.await("offsets expire", EXPIRED_SECONDS_MAX, () -> {
         consumer.call(HEARTBEAT, 4, GroupRequests.heartbeat("active", member, null, 1));
-        return client.<OffsetFetchResponseData>call(OFFSET_FETCH, 9, GroupRequests.fetch("simple"))
-            .groups()
-            .get(0)
-            .topics()
-            .isEmpty();
+        // Millrace expires the offsets of each partition in a separate write, after it has looked up the log end.
+        return topicsWithOffsets(client, "simple") == 0 && topicsWithOffsets(client, "active") < 2;
       });
       client.ask("subscribed and unsubscribed topic", OFFSET_FETCH, 9, GroupRequests.fetch("active"));
       client.ask("retention time of 1 h", OFFSET_FETCH, 9, GroupRequests.fetch("hour"));
