@@ -37,6 +37,7 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
   /// When it returns no task runs and none will, except the one that called it. Requires: not from
   /// a dispatched task.
   void close();
+  [[nodiscard]] bool is_open() const { return open_; }
 
  private:
   /// Returns what the task has passed to after_task(). Requires: `running_` is held.

@@ -18,6 +18,22 @@ std::string reason_of(const grpc::Status& status) {
   return status.error_message();
 }
 
+/// Keeps `channel` until it has stopped connecting or the gate is closed, and then leaves `calls`.
+/// gRPC 1.51 leaks the connection of a channel that is destroyed while it waits for the server's
+/// HTTP/2 settings.
+void release_channel(const std::shared_ptr<grpc::Channel>& channel, grpc::CompletionQueue& queue,
+                     const std::shared_ptr<LoopGate>& gate,
+                     const std::shared_ptr<CallTracker>& calls) {
+  constexpr milliseconds kGateCheckInterval{100};  // gRPC cannot cancel the wait
+  if (!gate->is_open() || channel->GetState(false) != GRPC_CHANNEL_CONNECTING)
+    return calls->leave();
+  channel->NotifyOnStateChange(GRPC_CHANNEL_CONNECTING,
+                               std::chrono::system_clock::now() + kGateCheckInterval, &queue,
+                               completion_tag([channel, &queue, gate, calls](bool) {
+                                 release_channel(channel, queue, gate, calls);
+                               }));
+}
+
 /// A stream that this node dialled.
 ///
 /// Reads and writes begin outside of completions, so a hold keeps the call until it is known to be
@@ -29,11 +45,13 @@ class OutgoingStream final : public FrameStream,
       : FrameStream(std::move(gate), kind), memory_(std::move(memory)) {}
 
   void start(const std::shared_ptr<grpc::Channel>& channel, const char* method,
-             grpc::CompletionQueue& queue, const std::shared_ptr<CallTracker>& calls) {
-    calls->enter();
-    pending_.on_none_left([this, self = shared_from_this(), calls]() mutable {
+             const PeerContext& peers) {
+    grpc::CompletionQueue& queue = *peers.queue;
+    peers.calls->enter();
+    pending_.on_none_left([this, self = shared_from_this(), channel, &queue, gate = peers.gate,
+                           calls = peers.calls]() mutable {
       post_closed(std::move(self), reason_of(status_));
-      calls->leave();
+      release_channel(channel, queue, gate, calls);
     });
     pending_.hold();
     // The headers leave with the first frame, so StartCall has no completion to wait for.
@@ -112,8 +130,7 @@ std::shared_ptr<FrameStream> open_stream(StreamKind kind, const Route& route,
                                          const PeerContext& context) {
   auto stream = std::make_shared<OutgoingStream>(context.gate, kind, context.memory);
   stream->start(context.open_channel(route, kind),
-                kind == StreamKind::kQuorum ? kQuorumMethod : kReplicateMethod, *context.queue,
-                context.calls);
+                kind == StreamKind::kQuorum ? kQuorumMethod : kReplicateMethod, context);
   return stream;
 }
 

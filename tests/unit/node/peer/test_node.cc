@@ -11,7 +11,7 @@ constexpr std::chrono::seconds kPatience{60};
 TestNode::TestNode(std::int32_t id, Wish wish) : id_(id), host_(wish.host), loop_("peer-test") {
   loop_.start();
   Peers::Options options;
-  options.timeouts.connection = options.timeouts.first_attempt;  // tests wait for it
+  options.timeouts.connection = wish.connection_timeout;
   options.cluster_id = wish.cluster_id;
   options.self = {id_,
                   DirectoryId(Uuid({static_cast<std::uint8_t>(id)})),

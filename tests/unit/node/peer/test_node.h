@@ -32,6 +32,7 @@ class TestNode {
     std::uint16_t port = 0;
     std::uint8_t incarnation = 1;
     std::optional<PeerTls> tls;
+    milliseconds connection_timeout = PeerTimeouts().first_attempt;  // tests wait for it
     HostLookup::Function look_up_host = &node::look_up_host;
     std::function<Status(const PeerIdentity&)> admit = [](const PeerIdentity&) { return Status(); };
     /// Nothing: the answer waits until the node stops.
