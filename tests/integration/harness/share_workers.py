@@ -1,6 +1,7 @@
 """A producer of jobs, and members of a share group that accept, reject or release them."""
 
 import collections
+import functools
 import itertools
 import pathlib
 import subprocess
@@ -36,16 +37,18 @@ class Jobs(threading.Thread):
         test.addCleanup(self.stopped.set)
         self.start()
 
-    def on_delivery(self, error, record):
+    def on_delivery(self, number, error, record):
         assert error is None, error
-        self.values[record.partition(), record.offset()] = record.value().decode()
+        # librdkafka has no offset for a failed batch that the success of the next one confirms. The topic has no other producer.
+        offset = number // PARTITIONS if record.offset() is None else record.offset()
+        self.values[record.partition(), offset] = record.value().decode()
 
     def run(self):
         for number in itertools.count():
             if self.stopped.wait(self.pause_seconds):
                 return
             value = {7: "reject", 11: "release"}.get(number % 20, "accept")
-            self.producer.produce(self.topic, value, partition=number % PARTITIONS, on_delivery=self.on_delivery)
+            self.producer.produce(self.topic, value, partition=number % PARTITIONS, on_delivery=functools.partial(self.on_delivery, number))
             self.producer.poll(0)
 
     def finish(self):
