@@ -5,6 +5,14 @@
 #include <algorithm>
 
 namespace millrace::cli {
+namespace {
+
+/// Whether the error is that of a ListOffsets request, after which librdkafka stops the partition.
+bool is_failed_offset_lookup(const rd_kafka_message_t& error) {
+  return error.offset == RD_KAFKA_OFFSET_BEGINNING || error.offset == RD_KAFKA_OFFSET_END;
+}
+
+}  // namespace
 
 Answer<std::unique_ptr<Consumer>> Consumer::open(const Globals& globals, Options options) {
   std::unique_ptr<Consumer> consumer(new Consumer(globals, std::move(options)));
@@ -35,12 +43,18 @@ Answer<void> Consumer::start() {
   CLI_LET(offsets, first_offsets());
   for (const auto& [partition, offset] : offsets) {
     CLI_TRY(note_if_behind_stable_end(partition, offset));
-    if (rd_kafka_consume_start_queue(topic_.get(), partition, offset, queue_.get()) != 0) {
-      return problem(rd_problem(rd_kafka_last_error(), options_.topic,
-                                fmt::format("cannot read {}/{}", options_.topic, partition)));
-    }
-    started_.insert(partition);
+    CLI_TRY(start_partition(partition, offset));
   }
+  return {};
+}
+
+Answer<void> Consumer::start_partition(std::int32_t partition, std::int64_t offset) {
+  if (started_.erase(partition) > 0) rd_kafka_consume_stop(topic_.get(), partition);
+  if (rd_kafka_consume_start_queue(topic_.get(), partition, offset, queue_.get()) != 0) {
+    return problem(rd_problem(rd_kafka_last_error(), options_.topic,
+                              fmt::format("cannot read {}/{}", options_.topic, partition)));
+  }
+  started_.insert(partition);
   return {};
 }
 
@@ -59,8 +73,8 @@ Answer<PartitionOffsets> Consumer::first_offsets() {
         offsets[partition] = options_.offset.value;
         break;
       case OffsetSpec::Kind::kMoment: {
-        CLI_LET(offset, offset_at_moment(partition));
-        offsets[partition] = offset;
+        CLI_LET(offset, list_offset(partition, options_.offset.value));
+        offsets[partition] = offset < 0 ? RD_KAFKA_OFFSET_END : offset;
         break;
       }
       case OffsetSpec::Kind::kBeforeEnd: {
@@ -77,38 +91,19 @@ Answer<PartitionOffsets> Consumer::first_offsets() {
 Answer<void> Consumer::note_if_behind_stable_end(std::int32_t partition, std::int64_t offset) {
   if (!options_.quick_end || offset <= 0 || options_.offset.kind == OffsetSpec::Kind::kBeforeEnd)
     return {};
-  CLI_LET(bounds, bounds_of(partition));
-  if (offset > bounds.end) behind_stable_end_.emplace(partition, offset);
+  CLI_LET(stable_end, list_offset(partition, RD_KAFKA_OFFSET_END));
+  if (offset > stable_end) behind_stable_end_.emplace(partition, offset);
   return {};
 }
 
 Answer<OffsetRange> Consumer::bounds_of(std::int32_t partition) {
-  OffsetRange bounds{};
-  const auto error = rd_kafka_query_watermark_offsets(handle_.get(), options_.topic.c_str(),
-                                                      partition, &bounds.start, &bounds.end,
-                                                      static_cast<int>(timeout_.count()));
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return bounds;
-  return problem(
-      rd_problem(error, options_.topic,
-                 fmt::format("asking for the offsets of {}/{} failed", options_.topic, partition)));
+  CLI_LET(start, list_offset(partition, RD_KAFKA_OFFSET_BEGINNING));
+  CLI_LET(end, list_offset(partition, RD_KAFKA_OFFSET_END));
+  return OffsetRange{start, std::max(start, end)};
 }
 
-Answer<std::int64_t> Consumer::offset_at_moment(std::int32_t partition) {
-  const std::unique_ptr<rd_kafka_topic_partition_list_t,
-                        decltype(&rd_kafka_topic_partition_list_destroy)>
-      list(rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy);
-  auto* const asked =
-      rd_kafka_topic_partition_list_add(list.get(), options_.topic.c_str(), partition);
-  asked->offset = options_.offset.value;
-  auto error =
-      rd_kafka_offsets_for_times(handle_.get(), list.get(), static_cast<int>(timeout_.count()));
-  if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = asked->err;
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
-    return problem(rd_problem(
-        error, options_.topic,
-        fmt::format("asking {}/{} for the offset of a time failed", options_.topic, partition)));
-  }
-  return asked->offset < 0 ? RD_KAFKA_OFFSET_END : asked->offset;
+Answer<std::int64_t> Consumer::list_offset(std::int32_t partition, std::int64_t timestamp) {
+  return rd_list_offset(handle_.get(), options_.topic, partition, timestamp, timeout_);
 }
 
 Answer<Consumer::Event> Consumer::next(Record& record, int wait_ms) {
@@ -136,11 +131,16 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
       at_end_.insert(message.partition);
       return at_end_.size() == started_.size() ? Event::kAllAtEnd : Event::kNothing;
     case RD_KAFKA_RESP_ERR__AUTO_OFFSET_RESET:
+      if (is_failed_offset_lookup(message))
+        return Event::kNothing;  // the next message has the cause
+      [[fallthrough]];
     case RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE:
-      return problem(offset_problem(message.partition));
+      return problem(offset_problem(message.partition, message.offset));
     default:
-      if (is_transient(message.err)) return Event::kNothing;
-      return problem(read_problem(message));
+      if (!is_transient(message.err)) return problem(read_problem(message));
+      if (!is_failed_offset_lookup(message)) return Event::kNothing;
+      CLI_TRY(start_partition(message.partition, message.offset));
+      return on_quiet();
   }
 }
 
@@ -199,13 +199,12 @@ Answer<void> Consumer::look_for_silent_partition() {
   return {};
 }
 
-Problem Consumer::offset_problem(std::int32_t partition) {
+Problem Consumer::offset_problem(std::int32_t partition, std::int64_t offset) {
   const auto bounds = bounds_of(partition);
   std::string held;
   if (bounds) held = fmt::format(": it holds {} to {}", bounds->start, bounds->end);
   return {ExitCode::kFailed, "OFFSET_OUT_OF_RANGE", options_.topic,
-          fmt::format("{}/{} has no offset {}{}", options_.topic, partition, options_.offset.value,
-                      held),
+          fmt::format("{}/{} has no offset {}{}", options_.topic, partition, offset, held),
           "--offset start reads from the oldest record that is kept"};
 }
 

@@ -38,12 +38,13 @@ class Consumer final : public RecordSource {
   Consumer(const Globals& globals, Options options)
       : options_(std::move(options)), timeout_(globals.timeout) {}
   Answer<void> start();
+  Answer<void> start_partition(std::int32_t partition, std::int64_t offset);
   Answer<PartitionOffsets> first_offsets();
-  Answer<std::int64_t> offset_at_moment(std::int32_t partition);
+  Answer<std::int64_t> list_offset(std::int32_t partition, std::int64_t timestamp);
   Answer<Event> on_message(const rd_kafka_message_t& message, Record& record);
   Answer<Event> on_quiet();
   Answer<void> look_for_silent_partition();
-  Problem offset_problem(std::int32_t partition);
+  Problem offset_problem(std::int32_t partition, std::int64_t offset);
   [[nodiscard]] Problem read_problem(const rd_kafka_message_t& message) const;
   Answer<void> note_if_behind_stable_end(std::int32_t partition, std::int64_t offset);
   Answer<OffsetRange> bounds_of(std::int32_t partition);

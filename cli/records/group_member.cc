@@ -143,14 +143,12 @@ class GroupMember final : public RecordSource, public RdTrouble {
       const auto committed = no_partitions();
       const auto* const asked =
           rd_kafka_topic_partition_list_add(committed.get(), options_.topic.c_str(), partition);
-      std::int64_t start = 0;
-      std::int64_t stable_end = 0;
+      const auto stable_end =
+          rd_list_offset(handle_.get(), options_.topic, partition, RD_KAFKA_OFFSET_END, timeout_);
       position.is_at_end =
           rd_kafka_committed(handle_.get(), committed.get(), timeout_ms) ==
               RD_KAFKA_RESP_ERR_NO_ERROR &&
-          rd_kafka_query_watermark_offsets(handle_.get(), options_.topic.c_str(), partition, &start,
-                                           &stable_end, timeout_ms) == RD_KAFKA_RESP_ERR_NO_ERROR &&
-          asked->offset > stable_end &&
+          stable_end && asked->offset > *stable_end &&
           asked->offset <= rd_fetched_high_watermark(handle_.get(), options_.topic, partition);
     }
   }

@@ -68,7 +68,7 @@ void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partiti
 
 bool is_transient(rd_kafka_resp_err_t error) {
   return error == RD_KAFKA_RESP_ERR__TRANSPORT || error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN ||
-         error == RD_KAFKA_RESP_ERR__TIMED_OUT;
+         error == RD_KAFKA_RESP_ERR__TIMED_OUT || error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
 }
 
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
@@ -94,16 +94,33 @@ std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& to
   return high;
 }
 
+Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic,
+                                    std::int32_t partition, std::int64_t timestamp,
+                                    std::chrono::milliseconds timeout) {
+  const auto deadline = std::chrono::steady_clock::now() + timeout;
+  while (true) {
+    const std::unique_ptr<rd_kafka_topic_partition_list_t,
+                          decltype(&rd_kafka_topic_partition_list_destroy)>
+        list(rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy);
+    auto* const lookup = rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
+    lookup->offset = timestamp;
+    // rd_kafka_query_watermark_offsets() can miss that one of its two requests has failed.
+    auto error = rd_kafka_offsets_for_times(
+        handle, list.get(), static_cast<int>(std::min<std::int64_t>(timeout.count(), INT32_MAX)));
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = lookup->err;
+    if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return lookup->offset;
+    timeout =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    // librdkafka's reconnect backoff paces the retries.
+    if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || timeout.count() <= 0)
+      return problem(rd_problem(
+          error, topic, fmt::format("asking for the offsets of {}/{} failed", topic, partition)));
+  }
+}
+
 Answer<bool> rd_has_unfetched(rd_kafka_t* handle, const std::string& topic, std::int32_t partition,
                               std::chrono::milliseconds timeout) {
-  std::int64_t start = 0;
-  std::int64_t end = 0;
-  const auto error = rd_kafka_query_watermark_offsets(
-      handle, topic.c_str(), partition, &start, &end,
-      static_cast<int>(std::min<std::int64_t>(timeout.count(), INT32_MAX)));
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
-    return problem(
-        rd_problem(error, topic, fmt::format("cannot find the end of {}/{}", topic, partition)));
+  CLI_LET(end, rd_list_offset(handle, topic, partition, RD_KAFKA_OFFSET_END, timeout));
   return end > rd_fetched_high_watermark(handle, topic, partition);
 }
 

@@ -37,7 +37,8 @@ Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTroubl
 void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
 /// Stops fetching a partition that has reached its ReadLimit.
 void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partition);
-/// Whether librdkafka recovers from the error by itself.
+/// Whether librdkafka reconnects after the error. An authentication error also stands for a broker
+/// that is overloaded or has stopped; check_reachable() reports refused credentials.
 bool is_transient(rd_kafka_resp_err_t error);
 /// A problem when no node could be reached for `timeout`, or authentication has failed.
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
@@ -46,6 +47,12 @@ Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
 /// The high watermark in the partition's last fetch response; negative before the first one.
 std::int64_t rd_fetched_high_watermark(rd_kafka_t* handle, const std::string& topic,
                                        std::int32_t partition);
+
+/// Sends ListOffsets for a timestamp, RD_KAFKA_OFFSET_BEGINNING or RD_KAFKA_OFFSET_END. The offset
+/// is negative if all records are older than the timestamp.
+Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic,
+                                    std::int32_t partition, std::int64_t timestamp,
+                                    std::chrono::milliseconds timeout);
 
 /// Whether the leader has records that no fetch response has shown.
 Answer<bool> rd_has_unfetched(rd_kafka_t* handle, const std::string& topic, std::int32_t partition,

@@ -7,6 +7,7 @@
 
 #include "cli/output/json.h"
 #include "cli/records/producer.h"
+#include "proto/kafka/codec/api.h"
 #include "tests/support/catch.h"
 #include "tests/unit/cli/support/run_cli.h"
 
@@ -37,7 +38,9 @@ class MockCluster {
     words.insert(words.begin(), {"-b", rd_kafka_mock_cluster_bootstraps(cluster_)});
     return run_cli(words, {.input = input});
   }
-  rd_kafka_mock_cluster_t* raw() { return cluster_; }
+  void fail_next(kafka::ApiKey api, rd_kafka_resp_err_t error) {
+    rd_kafka_mock_push_request_errors(cluster_, static_cast<std::int16_t>(api), 1, error);
+  }
 
  private:
   rd_kafka_t* owner_ = nullptr;
@@ -114,10 +117,31 @@ TEST_CASE("an offset that is not there names those that are") {
   REQUIRE(document["errors"][0]["message"] == "orders/0 has no offset 7: it holds 0 to 2");
 }
 
+TEST_CASE("consume repeats an offset lookup whose connection failed during authentication") {
+  MockCluster cluster;
+  REQUIRE(cluster.run("produce orders -p 0", "0\n1\n").exit_code == 0);
+  for (const auto& [offset, records] : {std::pair("start", "0\n1\n"), std::pair("end", ""),
+                                        std::pair("1", "1\n"), std::pair("-1", "1\n")}) {
+    cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+    cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+    const auto result = cluster.run(std::string("consume orders -p 0 -e --offset ") + offset);
+    CAPTURE(offset, result.err);
+    REQUIRE(result.exit_code == 0);
+    REQUIRE(result.out == records);
+  }
+}
+
+TEST_CASE("consume reports the error of a refused offset lookup") {
+  MockCluster cluster;
+  cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
+  const auto result = cluster.run("consume orders -p 0 -e -o json");
+  REQUIRE(result.exit_code == 1);
+  REQUIRE(Json::parse(result.out)["errors"][0]["code"] == "TOPIC_AUTHORIZATION_FAILED");
+}
+
 TEST_CASE("produce ends with 1 when any record failed, and says why") {
   MockCluster cluster;
-  rd_kafka_mock_push_request_errors(cluster.raw(), 0, 1,
-                                    RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
+  cluster.fail_next(kafka::ApiKey::kProduce, RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED);
   const auto refused = cluster.run("produce orders -p 0", "a\n");
   CAPTURE(refused.err);
   REQUIRE(refused.exit_code == 1);
