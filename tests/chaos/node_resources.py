@@ -6,6 +6,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import threading
 import time
 import urllib.request
@@ -48,6 +49,15 @@ def megabytes_in(files):
     return total / 1e6
 
 
+def closed_sockets(process):
+    """Counts the sockets whose connection has ended. The thousands of open segments would hide a slow leak of them."""
+    # Each readlink() in this process would wait for the clients' threads to release the interpreter.
+    links = subprocess.run(["find", process / "fd", "-lname", "socket:*", "-printf", "%l"], capture_output=True, text=True, check=False).stdout
+    listed = {line.split()[inode_column] for table, inode_column in (("tcp", 9), ("tcp6", 9), ("unix", 6))
+              for line in (process / "net" / table).read_text().splitlines()}
+    return len(set(re.findall(r"\d+", links)) - listed)
+
+
 def sample(node):
     process = pathlib.Path(f"/proc/{node.process.pid}")
     with urllib.request.urlopen(f"http://{node.http}/metrics", timeout=5) as response:
@@ -55,7 +65,7 @@ def sample(node):
     kibibytes = dict(re.findall(r"(\w+):\s+(\d+) kB", (process / "status").read_text()))
     return {"resident MB": int(kibibytes["VmRSS"]) * 1024 / 1e6, "peak resident MB": int(kibibytes["VmHWM"]) * 1024 / 1e6,
             **{f"  {purpose} MB": float(used) / 1e6 for purpose, used in purposes},
-            "descriptors": len(os.listdir(process / "fd")),
+            "descriptors": len(os.listdir(process / "fd")), "  closed sockets": closed_sockets(process),
             "metadata MB": megabytes_in(node.data.glob("__cluster_metadata-0/*")),
             "group store MB": megabytes_in(node.data.glob("kv/**/*")),
             **{f"{topic} MB": megabytes_in(node.data.glob(f"{topic}-*/*.log")) for topic in INTERNAL_TOPICS}}
