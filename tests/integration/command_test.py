@@ -7,6 +7,7 @@ command must work against any Kafka cluster.
 
 import json
 import os
+import signal
 import subprocess
 import time
 import unittest
@@ -148,6 +149,21 @@ class CommandTest(harness.NodeTest if not CLUSTER else unittest.TestCase):
                 text = self.ok("consume", self.topic, "--offset", offset, "-e", "-f", "%s")
                 self.assertEqual(text, expected)
         self.assertEqual(self.ok("consume", self.topic, "--num", "3", "-f", "%s"), "012")
+
+    def test_consume_names_the_deleted_offset_that_it_has_reached(self):
+        self.ok("topic", "create", self.topic, "-p", "1")
+        self.ok("produce", self.topic, stdin="0\n")
+        consume = subprocess.Popen([harness.BIN / "millrace", "-b", CLUSTER or self.node.address, "consume", self.topic],
+                                   stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.addCleanup(consume.kill)
+        self.assertEqual(consume.stdout.readline(), "0\n")
+        consume.send_signal(signal.SIGSTOP)
+        for value in "123":  # a waiting fetch may get the first ones
+            self.ok("produce", self.topic, stdin=value)
+        self.ok("topic", "delete-records", self.topic, "--before", "end", "--yes")
+        consume.send_signal(signal.SIGCONT)
+        self.assertRegex(consume.communicate(timeout=30)[1], "has no offset [123]: it holds 4 to 4")
+        self.assertEqual(consume.returncode, 1)
 
     def test_settings_take_units(self):
         self.create(1, "-c", "retention.ms=1h")
