@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "node/peer/byte_buffers.h"
+#include "node/peer/channel_release.h"
 #include "node/peer/completions.h"
 #include "node/peer/constants.h"
 
@@ -57,6 +58,10 @@ void Asks::answer_later(Peers::Answer done, Result<SharedBytes> outcome) {
 Asks::Line& Asks::line_to(NodeId node, const Route& route) {
   auto& line = lines_[node];
   if (!line.channel || line.route != route) {
+    if (line.channel) {
+      context_.calls->enter();
+      release_channel(line.channel, *context_.queue, context_.gate, context_.calls);
+    }
     line.route = route;
     line.channel = context_.open_channel(route);
   }

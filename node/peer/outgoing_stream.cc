@@ -6,6 +6,7 @@
 #include <grpcpp/support/byte_buffer.h>
 
 #include "node/peer/byte_buffers.h"
+#include "node/peer/channel_release.h"
 #include "node/peer/completions.h"
 
 namespace millrace::node {
@@ -16,22 +17,6 @@ std::string reason_of(const grpc::Status& status) {
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
     return "the other side runs a release that does not know this stream; upgrade it";
   return status.error_message();
-}
-
-/// Keeps `channel` until it has stopped connecting or the gate is closed, and then leaves `calls`.
-/// gRPC 1.51 leaks the connection of a channel that is destroyed while it waits for the server's
-/// HTTP/2 settings.
-void release_channel(const std::shared_ptr<grpc::Channel>& channel, grpc::CompletionQueue& queue,
-                     const std::shared_ptr<LoopGate>& gate,
-                     const std::shared_ptr<CallTracker>& calls) {
-  constexpr milliseconds kGateCheckInterval{100};  // gRPC cannot cancel the wait
-  if (!gate->is_open() || channel->GetState(false) != GRPC_CHANNEL_CONNECTING)
-    return calls->leave();
-  channel->NotifyOnStateChange(GRPC_CHANNEL_CONNECTING,
-                               std::chrono::system_clock::now() + kGateCheckInterval, &queue,
-                               completion_tag([channel, &queue, gate, calls](bool) {
-                                 release_channel(channel, queue, gate, calls);
-                               }));
 }
 
 /// A stream that this node dialled.

@@ -184,6 +184,11 @@ Relay::~Relay() {
   close(listener_);
 }
 
+void Relay::stop_listening() {
+  is_listening_ = false;
+  shutdown(listener_, SHUT_RDWR);
+}
+
 void Relay::run() {
   prctl(PR_SET_TIMERSLACK, 1);  // the default would add 50 µs to every delay
   std::list<Connection> connections;
@@ -202,7 +207,7 @@ void Relay::run() {
     for_each_open_pipe(is_open, [&](Connection&, const Pipe& pipe, std::size_t) {
       pipe.add_waits(polled, now, until);
     });
-    polled.push_back({is_open[0] ? listener_ : -1, POLLIN, 0});
+    polled.push_back({is_open[0] && is_listening_ ? listener_ : -1, POLLIN, 0});
     poll_until(polled, until);
 
     now = Clock::now();

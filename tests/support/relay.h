@@ -35,6 +35,8 @@ class Relay {
     withhold(Direction::kToServer);
     withhold(Direction::kToClient);
   }
+  /// Frees the port for another listener. Established connections continue.
+  void stop_listening();
 
  private:
   void run();
@@ -43,6 +45,7 @@ class Relay {
   const int listener_;
   const std::uint16_t port_;
   std::array<std::atomic<bool>, 2> is_withheld_{};  // indexed by Direction
+  std::atomic<bool> is_listening_ = true;
   std::atomic<bool> is_stopping_ = false;
   std::thread thread_;
 };
