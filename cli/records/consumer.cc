@@ -5,14 +5,6 @@
 #include <algorithm>
 
 namespace millrace::cli {
-namespace {
-
-/// Whether the error is that of a ListOffsets request, after which librdkafka stops the partition.
-bool is_failed_offset_lookup(const rd_kafka_message_t& error) {
-  return error.offset == RD_KAFKA_OFFSET_BEGINNING || error.offset == RD_KAFKA_OFFSET_END;
-}
-
-}  // namespace
 
 Answer<std::unique_ptr<Consumer>> Consumer::open(const Globals& globals, Options options) {
   std::unique_ptr<Consumer> consumer(new Consumer(globals, std::move(options)));
@@ -139,6 +131,7 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
     default:
       if (!is_transient(message.err)) return problem(read_problem(message));
       if (!is_failed_offset_lookup(message)) return Event::kNothing;
+      // librdkafka has stopped the partition.
       CLI_TRY(start_partition(message.partition, message.offset));
       return on_quiet();
   }

@@ -9,11 +9,11 @@
 namespace millrace::cli {
 namespace {
 
-using RdPartitions = std::unique_ptr<rd_kafka_topic_partition_list_t,
-                                     decltype(&rd_kafka_topic_partition_list_destroy)>;
-
-RdPartitions no_partitions() {
-  return {rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy};
+/// After an authentication error, librdkafka repeats a member's ListOffsets request. It does not
+/// repeat OffsetFetch, so the member would wait for the next rebalance.
+bool is_retried(const rd_kafka_message_t& error) {
+  return error.err == RD_KAFKA_RESP_ERR__AUTHENTICATION ? is_failed_offset_lookup(error)
+                                                        : is_transient(error.err);
 }
 
 /// Derives from RdTrouble, since librdkafka gives one pointer to all callbacks.
@@ -46,7 +46,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
     if (!handle) return problem(std::move(handle).error());
     handle_ = std::move(*handle);
     rd_kafka_poll_set_consumer(handle_.get());
-    const auto topics = no_partitions();
+    const auto topics = rd_empty_partition_list();
     rd_kafka_topic_partition_list_add(topics.get(), options_.topic.c_str(), RD_KAFKA_PARTITION_UA);
     return check(rd_kafka_subscribe(handle_.get(), topics.get()), "read");
   }
@@ -54,7 +54,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
   Answer<Event> next(Record& record, int wait_ms) override {
     const RdMessage message(rd_kafka_consumer_poll(handle_.get(), wait_ms),
                             rd_kafka_message_destroy);
-    if (message == nullptr || is_transient(message->err)) {
+    if (message == nullptr || is_retried(*message)) {
       CLI_TRY(check_reachable(*this, options_.topic, timeout_));
       if (options_.quick_end && wait_ms > 0) note_commits_behind_stable_end();
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
@@ -85,7 +85,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
   }
 
   void on_written() override {
-    const auto offsets = no_partitions();
+    const auto offsets = rd_empty_partition_list();
     for (const auto& [partition, position] : assigned_) {
       if (position.next < 0) continue;
       rd_kafka_topic_partition_list_add(offsets.get(), options_.topic.c_str(), partition)->offset =
@@ -140,7 +140,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
           rd_fetched_high_watermark(handle_.get(), options_.topic, partition) < 0)
         continue;
       position.is_commit_checked = true;
-      const auto committed = no_partitions();
+      const auto committed = rd_empty_partition_list();
       const auto* const asked =
           rd_kafka_topic_partition_list_add(committed.get(), options_.topic.c_str(), partition);
       const auto stable_end =

@@ -59,16 +59,23 @@ Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTroubl
   return configuration;
 }
 
+RdPartitionList rd_empty_partition_list() {
+  return {rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy};
+}
+
 void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partition) {
-  auto* const list = rd_kafka_topic_partition_list_new(1);
-  rd_kafka_topic_partition_list_add(list, topic.c_str(), partition);
-  rd_kafka_pause_partitions(handle, list);
-  rd_kafka_topic_partition_list_destroy(list);
+  const auto list = rd_empty_partition_list();
+  rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
+  rd_kafka_pause_partitions(handle, list.get());
 }
 
 bool is_transient(rd_kafka_resp_err_t error) {
   return error == RD_KAFKA_RESP_ERR__TRANSPORT || error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN ||
          error == RD_KAFKA_RESP_ERR__TIMED_OUT || error == RD_KAFKA_RESP_ERR__AUTHENTICATION;
+}
+
+bool is_failed_offset_lookup(const rd_kafka_message_t& error) {
+  return error.offset == RD_KAFKA_OFFSET_BEGINNING || error.offset == RD_KAFKA_OFFSET_END;
 }
 
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
@@ -98,10 +105,8 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
                                     std::int32_t partition, std::int64_t timestamp,
                                     std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  while (true) {
-    const std::unique_ptr<rd_kafka_topic_partition_list_t,
-                          decltype(&rd_kafka_topic_partition_list_destroy)>
-        list(rd_kafka_topic_partition_list_new(1), rd_kafka_topic_partition_list_destroy);
+  for (bool is_retry = false;; is_retry = true) {
+    const auto list = rd_empty_partition_list();
     auto* const lookup = rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
     lookup->offset = timestamp;
     // rd_kafka_query_watermark_offsets() can miss that one of its two requests has failed.
@@ -111,10 +116,12 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return lookup->offset;
     timeout =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    if (is_retry && error == RD_KAFKA_RESP_ERR__TIMED_OUT)
+      error = RD_KAFKA_RESP_ERR__AUTHENTICATION;  // the cause of the retries
     // librdkafka's reconnect backoff paces the retries.
     if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || timeout.count() <= 0)
-      return problem(rd_problem(
-          error, topic, fmt::format("asking for the offsets of {}/{} failed", topic, partition)));
+      return problem(rd_problem(error, topic,
+                                fmt::format("cannot list the offsets of {}/{}", topic, partition)));
   }
 }
 

@@ -35,11 +35,18 @@ class RecordSource {
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,
                                                 bool quick_end);
 void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record);
+
+using RdPartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t,
+                                        decltype(&rd_kafka_topic_partition_list_destroy)>;
+RdPartitionList rd_empty_partition_list();
+
 /// Stops fetching a partition that has reached its ReadLimit.
 void rd_pause(rd_kafka_t* handle, const std::string& topic, std::int32_t partition);
 /// Whether librdkafka reconnects after the error. An authentication error also stands for a broker
 /// that is overloaded or has stopped; check_reachable() reports refused credentials.
 bool is_transient(rd_kafka_resp_err_t error);
+/// Whether the error is that of the ListOffsets request with which librdkafka starts a partition.
+bool is_failed_offset_lookup(const rd_kafka_message_t& error);
 /// A problem when no node could be reached for `timeout`, or authentication has failed.
 Answer<void> check_reachable(const RdTrouble& trouble, const std::string& topic,
                              std::chrono::milliseconds timeout);

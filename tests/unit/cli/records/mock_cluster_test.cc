@@ -4,6 +4,7 @@
 
 #include <array>
 #include <memory>
+#include <vector>
 
 #include "cli/output/json.h"
 #include "cli/records/producer.h"
@@ -40,6 +41,12 @@ class MockCluster {
   }
   void fail_next(kafka::ApiKey api, rd_kafka_resp_err_t error) {
     rd_kafka_mock_push_request_errors(cluster_, static_cast<std::int16_t>(api), 1, error);
+  }
+  /// Queues more errors than a client can consume within a test's timeout.
+  void fail_all(kafka::ApiKey api, rd_kafka_resp_err_t error) {
+    const std::vector errors(200'000, error);
+    rd_kafka_mock_push_request_errors_array(cluster_, static_cast<std::int16_t>(api), errors.size(),
+                                            errors.data());
   }
 
  private:
@@ -129,6 +136,35 @@ TEST_CASE("consume repeats an offset lookup whose connection failed during authe
     REQUIRE(result.exit_code == 0);
     REQUIRE(result.out == records);
   }
+}
+
+TEST_CASE("a group member repeats an offset lookup that failed during authentication") {
+  MockCluster cluster;
+  REQUIRE(cluster.run("produce orders -p 0", "0\n").exit_code == 0);
+  REQUIRE(cluster.run("produce orders -p 1", "0\n").exit_code == 0);
+  cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+  cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+  const auto result = cluster.run("consume orders --group readers --num 2");
+  CAPTURE(result.err);
+  REQUIRE(result.exit_code == 0);
+  REQUIRE(result.out == "0\n0\n");
+}
+
+TEST_CASE("a group member reports an OffsetFetch request that failed during authentication") {
+  MockCluster cluster;
+  cluster.fail_next(kafka::ApiKey::kOffsetFetch, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+  const auto result = cluster.run("consume orders --group readers -e -o json");
+  REQUIRE(result.exit_code == 1);
+  REQUIRE(Json::parse(result.out)["errors"][0]["code"] == "AUTHENTICATION");
+}
+
+TEST_CASE("consume stops repeating an offset lookup at its timeout") {
+  MockCluster cluster;
+  cluster.fail_all(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+  const auto result = cluster.run("consume orders -p 0 -e --offset -1 --timeout 5s -o json");
+  CAPTURE(result.out);
+  REQUIRE(result.exit_code == 1);
+  REQUIRE(Json::parse(result.out)["errors"][0]["code"] == "AUTHENTICATION");
 }
 
 TEST_CASE("consume reports the error of a refused offset lookup") {
