@@ -160,7 +160,7 @@ class ProductionRun(chaos.Run):
     def report_resources(self, highest):
         print(f"The highest value on a node, in each of {node_resources.PERIODS} periods:")
         for name, values in highest.items():
-            if max(values) >= 0.05:
+            if max(values) >= 0.05 or not name.endswith("MB"):
                 print(f"{name:28}", *(f"{value:8.1f}" for value in values), flush=True)
         if max(highest["peak resident MB"]) * 1e6 > MEMORY_BYTES:
             self.problem("a node has exceeded its memory limit")
