@@ -15,6 +15,9 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 WAIT_SECONDS = 180
 BATCH_RECORDS = 5
+# An idempotent librdkafka producer has five requests in flight to a node, each for one partition. While a recovery fills the CPU, a request
+# takes seconds. A single producer then falls behind, and the time in its own queue would count as a stall.
+PRODUCERS_PER_WRITER = 4
 CODECS = ("none", "lz4", "zstd", "gzip", "snappy")
 
 
@@ -99,16 +102,21 @@ class NumberWriter(Application):
 
     def work(self):
         turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
+        topics = sorted({topic for topic, _ in self.ends})
         while not self.stopping.is_set():
-            producer = Producer(self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000})
+            settings = self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000}
+            producers = [Producer(settings) for _ in topics[:PRODUCERS_PER_WRITER]]
+            producer_of = dict(zip(topics, itertools.cycle(producers)))
             is_alive = self.lasts(60)
             while is_alive():
                 for partition in itertools.islice(turns, self.records_per_second // 5):
-                    producer.produce(partition[0], numbered_value(partition, self.ends[partition]), partition=partition[1], on_delivery=self.on_delivery)
+                    topic, index = partition
+                    producer_of[topic].produce(topic, numbered_value(partition, self.ends[partition]), partition=index, on_delivery=self.on_delivery)
                     self.ends[partition] += 1
-                producer.poll(0)
+                for producer in producers:
+                    producer.poll(0)
                 self.stopping.wait(0.2)
-            assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
+            assert all(producer.flush(WAIT_SECONDS) == 0 for producer in producers), "records are not acknowledged"
 
     def check(self, client):
         """The client's cluster has each record once."""
