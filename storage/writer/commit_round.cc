@@ -50,11 +50,13 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   auto round = std::make_unique<Round>(files_, journal_);
   std::uint64_t journal_bytes_used = 0;
   std::size_t scarce_syncs = 0;
+  std::size_t restarts = file_changes_.restart_count();
   std::vector<TopicPartitionId> taken;
   for (const TopicPartitionId& id : waiting_) {
     WriterLog& log = logs_.at(id);
     // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
     if (log.flushing && is_checkpoint_running_) continue;
+    if (log.restart && ++restarts > kRestartsPerRoundMax) continue;
     const bool fits_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
                               journal_bytes_used + log.pending_bytes <= budget;
     const bool saves_bandwidth = fits_journal && is_bandwidth_scarce_ &&

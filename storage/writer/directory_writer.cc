@@ -251,8 +251,15 @@ bool DirectoryWriter::wants_checkpoint() const {
   const bool low = journal_.fill() > kCheckpointFill && !journal_.other_is_free();
   const bool much = counters_.bytes_written - bytes_checkpointed_ >=
                     std::max(kCheckpointEveryBytes, journal_.bytes());
-  return checkpoint_awaited_ || journal_full_ || file_changes_.lacks_space() || low || much ||
-         deferred_.size() > kDeferredFilesMax;
+  if (journal_full_ || file_changes_.lacks_space() || low) return true;
+  return (checkpoint_awaited_ || much || deferred_.size() > kDeferredFilesMax) &&
+         !has_restart_backlog();
+}
+
+bool DirectoryWriter::has_restart_backlog() const {
+  const auto restarts = std::ranges::count_if(
+      waiting_, [&](const TopicPartitionId& id) { return logs_.at(id).restart.has_value(); });
+  return static_cast<std::size_t>(restarts) > kRestartsPerRoundMax;
 }
 
 std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {

@@ -113,7 +113,8 @@ class DirectoryWriter {
   void finish_round(std::unique_ptr<CommitRound> round);
 
   /// True when journal space runs low, kCheckpointEveryBytes were written or somebody waits for a
-  /// segment to be saved: begin a checkpoint now.
+  /// segment to be saved: begin a checkpoint now. No log restarts during a checkpoint, so while
+  /// many restarts wait, only a lack of space asks for one.
   [[nodiscard]] bool wants_checkpoint() const;
   /// Whether small files, such as the indexes of a full segment, wait for one.
   [[nodiscard]] bool has_deferred_files() const { return !deferred_.empty(); }
@@ -153,6 +154,7 @@ class DirectoryWriter {
   static void maybe_start_write_back(const TopicPartitionId& id, WriterSegment& segment);
   void write_failed(WriterLog& log, const AppendOp& op, const Error& error);
   void change_files();
+  [[nodiscard]] bool has_restart_backlog() const;
   void want_round(const TopicPartitionId& id, WriterLog& log, const LogRef& ref);
   void take_everything(const TopicPartitionId& id, WriterLog& log, Round& round);
   void give_back(Round& round);

@@ -12,6 +12,9 @@ namespace millrace::storage {
 /// Segments and stale files that retention may remove between two rounds. The rest waits for the
 /// next round, so that no producer waits for a large deletion.
 inline constexpr std::size_t kDeletionsPerRoundMax = 32;
+/// Logs that may restart between two rounds; the others wait for a later round. A restart takes up
+/// to five syncs, during which no log is written, and a new disk restarts every tiered replica.
+inline constexpr std::size_t kRestartsPerRoundMax = 4;
 
 /// The deletions, replacements, truncations and restarts that the journal has recorded, until the
 /// files have changed accordingly. Without that record, a crash in the middle would look like
@@ -43,6 +46,7 @@ class PendingFileChanges {
 
   /// The deletions that apply() has left because of kDeletionsPerRoundMax.
   [[nodiscard]] const std::vector<DeleteSegmentsOp>& deletions() const { return deletions_; }
+  [[nodiscard]] std::size_t restart_count() const { return restarts_.size(); }
   [[nodiscard]] bool lacks_space() const { return lacks_space_; }
   /// Whether only the journal knows of some change, so that it has to keep its records.
   [[nodiscard]] bool needs_journal() const {

@@ -1,0 +1,128 @@
+#include <algorithm>
+
+#include "tests/unit/storage/directory_life.h"
+#include "tests/unit/storage/runs.h"
+
+namespace millrace::storage {
+namespace {
+
+using sim::DirectoryLife;
+
+constexpr std::size_t kRestarts = 3 * kRestartsPerRoundMax;
+constexpr Offset kNewStart(100);
+
+/// The last log is the only one that does not restart.
+DirectoryLife open(sim::SimFileSystem& files) {
+  std::vector<AssignedPartition> partitions;
+  for (std::int32_t index = 0; partitions.size() <= kRestarts; ++index)
+    partitions.push_back({{TopicId(Uuid({1})), PartitionIndex(index)}, "orders", 5});
+  return {files, partitions};
+}
+
+void append(Log& log) {
+  REQUIRE_OK(
+      log.append_replicated(sim::make_run({{.base = log.log_end().value()}}), TimestampMs(1)));
+}
+
+void request_restarts(DirectoryLife& life) {
+  for (const auto& log : life.logs()) append(*log);
+  life.commit();
+  for (std::size_t index = 0; index < kRestarts; ++index) life.log(index).restart_at(kNewStart);
+  life.write();
+}
+
+std::size_t unfinished_restarts(const DirectoryLife& life) {
+  return static_cast<std::size_t>(std::ranges::count_if(life.logs(), &Log::truncating));
+}
+
+void run_round(DirectoryLife& life) {
+  life.write();
+  if (auto round = life.writer().start_round()) {
+    round->run(run_in_order);
+    life.writer().finish_round(std::move(round));
+  }
+  life.write();
+}
+
+void run_checkpoint_beside_rounds(DirectoryLife& life) {
+  auto checkpoint = life.writer().start_checkpoint();
+  if (checkpoint == nullptr) return;  // the directory is fenced
+  life.commit();
+  checkpoint->run(run_in_order);
+  life.writer().finish_checkpoint(std::move(checkpoint));
+  life.write();
+}
+
+}  // namespace
+
+TEST_CASE("restart backlog: appends become durable between the restarts") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  request_restarts(life);
+  Log& other = life.log(kRestarts);
+  for (std::size_t left = kRestarts; left > 0; left -= kRestartsPerRoundMax) {
+    REQUIRE(unfinished_restarts(life) == left);
+    append(other);
+    run_round(life);
+    REQUIRE(other.durable_end() == other.log_end());
+  }
+  REQUIRE(unfinished_restarts(life) == 0);
+  REQUIRE(life.writer().idle());
+}
+
+TEST_CASE("restart backlog: restarts do not accumulate during a checkpoint") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  request_restarts(life);
+  run_checkpoint_beside_rounds(life);
+  REQUIRE(unfinished_restarts(life) == kRestarts - kRestartsPerRoundMax);
+  life.commit();
+  REQUIRE(unfinished_restarts(life) == 0);
+}
+
+TEST_CASE("restart backlog: a checkpoint that frees no space waits for the restarts") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  request_restarts(life);
+  life.log(kRestarts).roll();
+  life.log(kRestarts).save_and_shrink_index();
+  life.write();
+  REQUIRE_FALSE(life.writer().wants_checkpoint());
+  life.commit();
+  REQUIRE(life.writer().wants_checkpoint());
+}
+
+TEST_CASE("restart backlog: a power cut at any call leaves each log old or new") {
+  bool has_finished = false;
+  for (std::uint64_t call = 0; !has_finished; ++call) {
+    CAPTURE(call);
+    REQUIRE(call < 2'000);
+    sim::SimFileSystem files(call, {400, 200, 500});
+    DirectoryLife::form(files);
+    std::vector<bool> is_reported;
+    {
+      DirectoryLife life = open(files);
+      request_restarts(life);
+      files.fail_call(call, ErrorCode::kIo, true);
+      run_checkpoint_beside_rounds(life);
+      life.commit();
+      for (const auto& log : life.logs()) is_reported.push_back(!log->truncating());
+      has_finished = unfinished_restarts(life) == 0;
+      files.stop_failing();
+      files.power_cut();
+    }
+    DirectoryLife life = open(files);
+    for (std::size_t index = 0; index < kRestarts; ++index) {
+      const Log& log = life.log(index);
+      const bool is_new = is_reported[index] || log.log_start() == kNewStart;
+      REQUIRE_FALSE(log.corruption().has_value());
+      REQUIRE(log.log_start() == (is_new ? kNewStart : Offset(0)));
+      REQUIRE(log.log_end() == (is_new ? kNewStart : Offset(1)));
+    }
+  }
+}
+
+}  // namespace millrace::storage
