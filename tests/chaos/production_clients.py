@@ -66,6 +66,13 @@ def require_delivery(error, record):
     assert error is None, f"{partition_of(record)}: {error}"
 
 
+def flush_together(producers):
+    """Serves the producers in turn, so that no delivery report waits for another producer's records."""
+    end = time.monotonic() + WAIT_SECONDS
+    while sum(producer.flush(0.05) for producer in producers):
+        assert time.monotonic() < end, "records are not acknowledged"
+
+
 class Application(threading.Thread):
     def __init__(self, client, report):
         """`report` gets the text of a failure."""
@@ -116,7 +123,7 @@ class NumberWriter(Application):
                 for producer in producers:
                     producer.poll(0)
                 self.stopping.wait(0.2)
-            assert all(producer.flush(WAIT_SECONDS) == 0 for producer in producers), "records are not acknowledged"
+            flush_together(producers)
 
     def check(self, client):
         """The client's cluster has each record once."""
