@@ -15,6 +15,8 @@ namespace {
 constexpr double kCheckpointFill = 0.05;
 /// ... or when so many small files wait for one.
 constexpr std::size_t kDeferredFilesMax = 8192;
+/// From this fill on, a checkpoint does not wait for a backlog of restarts.
+constexpr double kUrgentCheckpointFill = 0.5;
 
 /// Where in its file a partition's pieces of write-back end, from 0 to below kWriteBackBytes:
 /// evenly apart for the partitions of one topic.
@@ -251,8 +253,9 @@ bool DirectoryWriter::wants_checkpoint() const {
   const bool low = journal_.fill() > kCheckpointFill && !journal_.other_is_free();
   const bool much = counters_.bytes_written - bytes_checkpointed_ >=
                     std::max(kCheckpointEveryBytes, journal_.bytes());
-  if (journal_full_ || file_changes_.lacks_space() || low) return true;
-  return (checkpoint_awaited_ || much || deferred_.size() > kDeferredFilesMax) &&
+  if (journal_full_ || file_changes_.lacks_space()) return true;
+  if (low && journal_.fill() > kUrgentCheckpointFill) return true;
+  return (checkpoint_awaited_ || low || much || deferred_.size() > kDeferredFilesMax) &&
          !has_restart_backlog();
 }
 

@@ -108,13 +108,14 @@ class DirectoryWriter {
   void set_bandwidth_scarce(bool is_scarce) { is_bandwidth_scarce_ = is_scarce; }
 
   /// A round for everything submitted since the last, or nothing: none is needed, one is running,
-  /// or the journal waits for a checkpoint (see wants_checkpoint).
+  /// or the journal waits for a checkpoint (see wants_checkpoint). Restarts beyond
+  /// kRestartsPerRoundMax are left for later rounds.
   std::unique_ptr<CommitRound> start_round();
   void finish_round(std::unique_ptr<CommitRound> round);
 
   /// True when journal space runs low, kCheckpointEveryBytes were written or somebody waits for a
-  /// segment to be saved: begin a checkpoint now. No log restarts during a checkpoint, so while
-  /// many restarts wait, only a lack of space asks for one.
+  /// segment to be saved: begin a checkpoint now. A checkpoint blocks restarts, so it waits for a
+  /// backlog of them unless the journal or a pending file change needs space.
   [[nodiscard]] bool wants_checkpoint() const;
   /// Whether small files, such as the indexes of a full segment, wait for one.
   [[nodiscard]] bool has_deferred_files() const { return !deferred_.empty(); }

@@ -8,7 +8,7 @@ namespace {
 
 using sim::DirectoryLife;
 
-constexpr std::size_t kRestarts = 3 * kRestartsPerRoundMax;
+constexpr std::size_t kRestarts = 5 * kRestartsPerRoundMax;
 constexpr Offset kNewStart(100);
 
 /// The last log is the only one that does not restart.
@@ -19,9 +19,9 @@ DirectoryLife open(sim::SimFileSystem& files) {
   return {files, partitions};
 }
 
-void append(Log& log) {
-  REQUIRE_OK(
-      log.append_replicated(sim::make_run({{.base = log.log_end().value()}}), TimestampMs(1)));
+void append(Log& log, std::size_t bytes = 10) {
+  REQUIRE_OK(log.append_replicated(
+      sim::make_run({{.base = log.log_end().value(), .value_bytes = bytes}}), TimestampMs(1)));
 }
 
 void request_restarts(DirectoryLife& life) {
@@ -82,7 +82,7 @@ TEST_CASE("restart backlog: restarts do not accumulate during a checkpoint") {
   REQUIRE(unfinished_restarts(life) == 0);
 }
 
-TEST_CASE("restart backlog: a checkpoint that frees no space waits for the restarts") {
+TEST_CASE("restart backlog: a checkpoint for an index waits for the restarts") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);
   DirectoryLife life = open(files);
@@ -93,6 +93,39 @@ TEST_CASE("restart backlog: a checkpoint that frees no space waits for the resta
   REQUIRE_FALSE(life.writer().wants_checkpoint());
   life.commit();
   REQUIRE(life.writer().wants_checkpoint());
+}
+
+TEST_CASE("restart backlog: a checkpoint waits only until the journal file is half full") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  while (!life.writer().wants_checkpoint()) {
+    append(life.log(kRestarts), kJournalBytesMin / 50);
+    life.commit();
+  }
+  request_restarts(life);
+  REQUIRE_FALSE(life.writer().wants_checkpoint());
+  for (int round = 0; round < 3; ++round) {
+    append(life.log(kRestarts), kJournalBytesMin / 10);
+    run_round(life);
+  }
+  REQUIRE(unfinished_restarts(life) > kRestartsPerRoundMax);
+  REQUIRE(life.writer().wants_checkpoint());
+}
+
+TEST_CASE("restart backlog: a checkpoint retries the restarts that lacked space") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files);
+  request_restarts(life);
+  files.set_capacity(0);
+  life.commit();
+  REQUIRE(unfinished_restarts(life) == kRestarts);
+  files.set_capacity(std::nullopt);
+  REQUIRE(life.writer().wants_checkpoint());
+  life.checkpoint();
+  life.commit();
+  REQUIRE(unfinished_restarts(life) == 0);
 }
 
 TEST_CASE("restart backlog: a power cut at any call leaves each log old or new") {
