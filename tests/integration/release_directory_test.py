@@ -6,10 +6,12 @@ With MILLRACE_RECORD=NAME the programs in MILLRACE_BIN write such a directory in
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import tarfile
 import tempfile
+import time
 import unittest
 import urllib.request
 
@@ -47,13 +49,13 @@ os._exit(0)
 """
 
 
-def write(node, topic, partitions, numbers, codec="none"):
-    """One idempotent producer, one batch a record."""
+def write(node, topic, partitions, numbers, codec="none", timestamp_ms: int = 0):
+    """One idempotent producer, one batch a record. Timestamp 0 stands for the current time."""
     errors = []
     producer = confluent_kafka.Producer({"bootstrap.servers": node.address, "enable.idempotence": True, "linger.ms": 0,
                                          "compression.type": codec})
     for number in numbers:
-        producer.produce(topic, partition=number % partitions, key=f"k{number % 5}", value=f"{topic} {number}",
+        producer.produce(topic, partition=number % partitions, key=f"k{number % 5}", value=f"{topic} {number}", timestamp=timestamp_ms,
                          headers={"n": str(number)}, on_delivery=lambda error, _: error and errors.append(error))
         left = producer.flush(30)
         assert not left and not errors, f"{left} records not sent, {errors}"
@@ -197,6 +199,13 @@ def recreate(node, topic):
     write(node, topic, partitions, range(100, 140))
 
 
+def clock_environment(start_seconds: int) -> dict[str, str]:
+    """Returns environment variables with which a process's wall clock continues from that Unix time."""
+    library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
+    assert library, "this test sets the clock of a node; install the package libfaketime"
+    return {"LD_PRELOAD": str(library), "FAKETIME": f"{start_seconds - int(time.time()):+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+
+
 class ReleaseDirectoryTest(unittest.TestCase):
     def test_what_released_versions_wrote_is_there(self):
         archives = sorted(GOLDEN.glob("*.tar.xz"))
@@ -210,17 +219,21 @@ class ReleaseDirectoryTest(unittest.TestCase):
         self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
         with tarfile.open(archive) as files:
             files.extractall(directory)
+            restart_seconds = int(max(member.mtime for member in files)) + 60
         node = harness.Node(directory, {"log.cleaner.enable": "false"})  # every record has to be there
+        # On today's date the transactional ids would expire: transactional.id.expiration.ms cannot reach 25 days.
+        node.environment.update(clock_environment(restart_seconds))
         self.addCleanup(lambda: node.process.poll() is None and node.kill())
         node.start()
         self.assertEqual(logs(node), expected["logs"])  # first: a reader would wait for lost records
         self.assertEqual(contents(node), expected)
         for topic, (partitions, _) in expected["topics"].items():
-            write(node, topic, partitions, range(1000, 1000 + partitions))
+            write(node, topic, partitions, range(1000, 1000 + partitions), timestamp_ms=restart_seconds * 1000)
         node.millrace("group", "seek", "new", "segments", "--to", "5")
         self.assertEqual(node.stop(), 0, node.log_tail())
         node.start()
         self.check_additions(contents(node), expected)
+        self.assertEqual(node.stop(), 0, node.log_tail())  # after a kill, libfaketime's files would stay in /dev/shm
 
     def check_additions(self, after, expected):
         """One record in each partition, by a new producer, and a new group."""
