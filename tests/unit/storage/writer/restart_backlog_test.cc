@@ -99,13 +99,14 @@ TEST_CASE("restart backlog: a checkpoint waits only until the journal file is ha
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);
   DirectoryLife life = open(files);
-  while (!life.writer().wants_checkpoint()) {
+  for (int round = 0; !life.writer().wants_checkpoint(); ++round) {
+    REQUIRE(round < 50);
     append(life.log(kRestarts), kJournalBytesMin / 50);
     life.commit();
   }
   request_restarts(life);
-  REQUIRE_FALSE(life.writer().wants_checkpoint());
-  for (int round = 0; round < 3; ++round) {
+  for (int round = 0; round < 3; ++round) {  // each fills a fifth of the file
+    if (round < 2) REQUIRE_FALSE(life.writer().wants_checkpoint());
     append(life.log(kRestarts), kJournalBytesMin / 10);
     run_round(life);
   }
