@@ -14,6 +14,7 @@ import uuid
 
 SAMPLE_SECONDS = 20
 PERIODS = 6
+TCP_CLOSE_WAIT = "08"
 INTERNAL_TOPICS = ("__consumer_offsets", "__transaction_state", "__share_group_state")
 
 
@@ -50,12 +51,12 @@ def megabytes_in(files):
 
 
 def closed_sockets(process):
-    """Counts the sockets whose connection has ended. The thousands of open segments would hide a slow leak of them."""
+    """Counts the sockets whose connection was reset or closed by the peer. The thousands of open segments would hide a slow leak of them."""
     # Each readlink() in this process would wait for the clients' threads to release the interpreter.
     links = subprocess.run(["find", process / "fd", "-lname", "socket:*", "-printf", "%l"], capture_output=True, text=True, check=False).stdout
-    listed = {line.split()[inode_column] for table, inode_column in (("tcp", 9), ("tcp6", 9), ("unix", 6))
-              for line in (process / "net" / table).read_text().splitlines()}
-    return len(set(re.findall(r"\d+", links)) - listed)
+    tcp, tcp6, unix = ([line.split() for line in (process / "net" / table).read_text().splitlines()] for table in ("tcp", "tcp6", "unix"))
+    in_use = {row[9] for row in tcp + tcp6 if row[3] != TCP_CLOSE_WAIT} | {row[6] for row in unix}
+    return len(set(re.findall(r"\d+", links)) - in_use)
 
 
 def sample(node):
