@@ -81,7 +81,7 @@ struct AppendOp {
 /// and reports SegmentSaved. Sent when the segment gets no more appends, for the active one when it
 /// is checkpointed, and again when compaction waits for it.
 struct SealSegmentOp {
-  /// Who waits for the files. If anybody does, the next checkpoint begins at once.
+  /// Who waits for the files. If anybody does, the writer wants a checkpoint.
   enum class Waiter : std::uint8_t { kNone, kCompaction, kIndexCache };
 
   LogRef log;
