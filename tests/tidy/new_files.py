@@ -12,9 +12,12 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
+import tempfile
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -26,7 +29,7 @@ BASE = "c4d48fc1609f67d0af04ae3c2c96da68f58caf10"
 BUILD = ROOT / "build" / "lint"
 INCLUDE = re.compile(rb'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 CLANG_TIDY = "clang-tidy-19"
-GROUP_MAX = 8
+GROUP_MAX = 32
 # Rules that find mistakes, not style rules.
 RUFF = ["check", "--quiet", "--isolated", "--output-format=concise", "--select=E4,E7,E9,F,B,PLE", "--ignore=B905"]
 MYPY = ["--no-error-summary", "--ignore-missing-imports", "--follow-imports=silent", "--scripts-are-modules"]
@@ -69,12 +72,16 @@ def with_includes(source: str) -> set[pathlib.Path]:
     return found
 
 
+def configurations_of(source: str) -> tuple[pathlib.Path, ...]:
+    """The .clang-tidy files that apply to the source, relative to ROOT."""
+    return tuple(folder / ".clang-tidy" for folder in pathlib.Path(source).parents if (ROOT / folder / ".clang-tidy").is_file())
+
+
 def digest_of(source, reported):
     """Returns a digest of the file, our headers that it includes, the checks, and the files in which findings count."""
     digest = hashlib.sha256()
-    for folder in (ROOT / source).parents:
-        if folder.is_relative_to(ROOT) and (folder / ".clang-tidy").is_file():
-            digest.update((folder / ".clang-tidy").read_bytes())
+    for configuration in configurations_of(source):
+        digest.update((ROOT / configuration).read_bytes())
     for path in sorted(with_includes(source)):
         digest.update(path.read_bytes() + (b"reported" if os.path.relpath(path, ROOT) in reported else b"ignored"))
     return digest.hexdigest()
@@ -106,16 +113,20 @@ def prepare_build():
     return {os.path.relpath(each["file"], ROOT): each["command"] for each in commands}
 
 
-def flags_of(command, source):
-    """Returns the compile command without the arguments that name this source."""
-    return re.sub(r" -o \S+", "", command).replace(f" -c {ROOT / source}", "")
+def flags_of(command: str, source: str) -> list[str]:
+    """Returns the compile command without the compiler and the arguments that name this source."""
+    return shlex.split(re.sub(r" -o \S+", "", command).replace(f" -c {ROOT / source}", ""))[1:]
 
 
-def groups_of(sources, commands):
+def groups_of(sources: list[str], commands: dict[str, str]) -> list[list[str]]:
     """Groups the sources for one clang-tidy run each: most of a run's time goes into the headers that they share."""
-    alike = {}
+    alike: dict[tuple, list[str]] = {}
     for source in sources:
-        alike.setdefault((os.path.dirname(source), flags_of(commands[source], source)), []).append(source)
+        # The sources of different libraries share few headers, and their local names may clash.
+        library = source.split("/")[:2 if source.startswith("tests/") else 1]
+        key = (*library, *configurations_of(source), *flags_of(commands[source], source))
+        # All fuzzers define the same function.
+        alike.setdefault((source,) if source.endswith("_fuzz.cc") else key, []).append(source)
     return [each[first:first + GROUP_MAX] for each in alike.values() for first in range(0, len(each), GROUP_MAX)]
 
 
@@ -124,24 +135,22 @@ def text_in_group(source):
     return join_tests.joined(ROOT / source) if source.endswith("_test.cc") else f'#include "{ROOT / source}"\n'
 
 
-def write_groups(groups, commands):
-    """Writes a source for each group that includes its members and gets the same checks, and the compile commands for them."""
-    folder = BUILD / "once"
-    folder.mkdir(parents=True, exist_ok=True)
-    written, entries = {}, []
-    for number, group in enumerate(groups):
-        path = folder / os.path.dirname(group[0]) / f"group_{number}.cc"
-        path.parent.mkdir(parents=True, exist_ok=True)
-        for above in pathlib.Path(group[0]).parents:
-            if (ROOT / above / ".clang-tidy").is_file():
-                shutil.copyfile(ROOT / above / ".clang-tidy", folder / above / ".clang-tidy")
-        path.write_text("".join(map(text_in_group, group)))
-        written[tuple(group)] = str(path)
-        entries.append((path, flags_of(commands[group[0]], group[0])))
-    entries += [(ROOT / source, flags_of(commands[source], source)) for group in groups for source in group]
-    (folder / "compile_commands.json").write_text(json.dumps(
-        [{"directory": str(BUILD), "file": str(path), "command": f"{flags} -c {path}"} for path, flags in entries]))
-    return written
+def write_group(group: list[str], folder: pathlib.Path) -> pathlib.Path:
+    """Writes a source below `folder` that includes the group's members and gets the same checks."""
+    path = folder / os.path.dirname(group[0]) / "group.cc"
+    path.parent.mkdir(parents=True, exist_ok=True)
+    for configuration in configurations_of(group[0]):
+        shutil.copyfile(ROOT / configuration, folder / configuration)
+    path.write_text("".join(map(text_in_group, group)))
+    return path
+
+
+def failing_sources(group: list[str], passes: Callable[[list[str]], bool]) -> list[str]:
+    """Joining sources can itself cause a finding, so a failed group is halved until the finding vanishes or one source has it."""
+    if passes(group):
+        return []
+    half = len(group) // 2
+    return failing_sources(group[:half], passes) + failing_sources(group[half:], passes) if half else group
 
 
 def clang_tidy(files, reported):
@@ -155,22 +164,19 @@ def clang_tidy(files, reported):
     def stamp_of(source):
         return cache() / "passed" / digest_of(source, set(reported))
 
-    def is_clean(path, *options):
-        done = output_of([CLANG_TIDY, "-p", str(BUILD / "once"), "--quiet", f"--header-filter=/({headers})$", *options, path], ROOT)
-        return done.returncode == 0, done.stdout or done.stderr
-
-    def passes(group):
-        """A finding may be caused by joining the sources, so each source of a failed group is checked alone."""
-        together, said_together = is_clean(written[tuple(group)], "--checks=-bugprone-suspicious-include")
-        for source in group:
-            # An old source is alone in its group. Checked as the main file, it would report its own findings.
-            alone, said = (together, said_together) if together or source not in reported else is_clean(source)
-            if not alone:
-                print(said, flush=True)
-                continue
-            stamp_of(source).parent.mkdir(parents=True, exist_ok=True)
-            stamp_of(source).touch()
-        return all(stamp_of(source).exists() for source in group)
+    def passes(group: list[str]) -> bool:
+        with tempfile.TemporaryDirectory(dir=BUILD) as folder:
+            # As the main file, an old source would report its own findings.
+            is_main_file = len(group) == 1 and group[0] in reported
+            path = [ROOT / group[0]] if is_main_file else [write_group(group, pathlib.Path(folder)), "--checks=-bugprone-suspicious-include"]
+            done = output_of([CLANG_TIDY, "--quiet", f"--header-filter=/({headers})$", *path, "--", *flags_of(commands[group[0]], group[0])], BUILD)
+        if done.returncode == 0:
+            for source in group:
+                stamp_of(source).parent.mkdir(parents=True, exist_ok=True)
+                stamp_of(source).touch()
+        elif len(group) == 1:
+            print(done.stdout or done.stderr, flush=True)
+        return done.returncode == 0
 
     unbuilt = sorted(set(sources) - commands.keys())
     for source in unbuilt:
@@ -179,9 +185,9 @@ def clang_tidy(files, reported):
     groups = groups_of([each for each in unchecked if each in reported], commands)
     groups += [[each] for each in unchecked if each not in reported]
     print(f"lint: clang-tidy checks {len(unchecked)} sources", flush=True)
-    written = write_groups(groups, commands)
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        return all(list(pool.map(passes, groups))) and not unbuilt
+        failing = list(pool.map(lambda group: failing_sources(group, passes), groups))
+    return not any(failing) and not unbuilt
 
 
 def python_tools():

@@ -42,10 +42,6 @@ class NewFilesTest(RepositoryTest):
     def test_a_clone_without_the_commit_cannot_tell(self):
         self.assertIsNone(new_files.new_files(self.root, "1" * 40))
 
-    def test_a_fresh_clone_passes_when_every_file_passed_before(self):
-        with mock.patch.object(new_files, "BUILD", self.root / "build" / "lint"):
-            self.assertEqual(new_files.write_groups([], {}), {})
-
     def test_a_changed_header_is_checked_through_one_source(self):
         for name, text in {"inner.h": "", "outer.h": '#include "inner.h"', "a.cc": '#include "outer.h"',
                            "outer.cc": '#include "outer.h"', "other.cc": ""}.items():
@@ -55,6 +51,20 @@ class NewFilesTest(RepositoryTest):
             self.assertEqual(new_files.sources_to_check(["outer.h"], sources), ["outer.cc"])
             self.assertEqual(new_files.sources_to_check(["inner.h", "other.cc"], sources), ["other.cc", "a.cc"])
             self.assertEqual(new_files.sources_to_check(["a.cc", "inner.h", "outer.h"], sources), ["a.cc"])
+
+
+class GroupsTest(unittest.TestCase):
+    def test_a_group_spans_the_folders_of_a_library_that_have_the_same_checks_and_flags(self):
+        flags = {"broker/a.cc": "-DA", "broker/share/b.cc": "-DA", "broker/handlers/c.cc": "-DA", "broker/d.cc": "-DB", "storage/e.cc": "-DA"}
+        commands = {name: f"clang++ {flag} -o {name}.o -c {new_files.ROOT / name}" for name, flag in flags.items()}
+        self.assertEqual(new_files.groups_of(list(flags), commands),
+                         [["broker/a.cc", "broker/share/b.cc"], ["broker/handlers/c.cc"], ["broker/d.cc"], ["storage/e.cc"]])
+
+    def test_each_source_with_a_finding_fails(self):
+        self.assertEqual(new_files.failing_sources(list("abcdefg"), lambda group: not {"a", "f"} & set(group)), ["a", "f"])
+
+    def test_sources_that_only_clash_with_each_other_pass(self):
+        self.assertEqual(new_files.failing_sources(list("abcdefg"), lambda group: not {"b", "c"} <= set(group)), [])
 
 
 class ChangedFilesTest(RepositoryTest):
