@@ -5,6 +5,7 @@
 #include "cli/local_problem.h"
 #include "cli/offline/machine.h"
 #include "cli/offline/voter_items.h"
+#include "node/metadata_log/metadata_partition.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
@@ -102,6 +103,17 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
   return outcome;
 }
 
+/// Formatting creates the file of the quorum state, and the node does not start without it.
+Result<QuorumInspection> inspect_formatted(storage::FileSystem& files, const std::string& path) {
+  ASSIGN_OR_RETURN(auto seen, node::inspect_quorum(files, path));
+  const auto state_file =
+      fmt::format("{}/{}/{}", path, node::kMetadataLogDirectory, node::QuorumState::kFileName);
+  ASSIGN_OR_RETURN(const bool has_state_file, files.exists(state_file));
+  if (!has_state_file && seen.fatal_damage() == nullptr)
+    seen.damage.push_back({state_file, std::nullopt, "the file with the node's votes is missing"});
+  return seen;
+}
+
 Outcome info(Context& context) {
   const auto files = storage::make_posix_file_system();
   const auto directory = chosen_directory(context.invocation(), *files);
@@ -113,7 +125,7 @@ Outcome info(Context& context) {
                             directory->path + " is not formatted",
                             "millrace storage format formats it for a node"});
   }
-  const auto seen = node::inspect_quorum(*files, directory->path);
+  const auto seen = inspect_formatted(*files, directory->path);
   if (!seen) return Outcome::failed(local_problem(seen.error(), directory->path));
   return outcome_of(directory->path, **identity, *seen);
 }

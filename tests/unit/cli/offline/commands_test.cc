@@ -219,6 +219,14 @@ TEST_CASE("damage is named with its place, and what lies before it is shown") {
   }
 }
 
+TEST_CASE("storage info fails for a formatted directory without its metadata log") {
+  World world;
+  world.format();
+  world.run_node();
+  std::filesystem::remove_all(world.path("d/__cluster_metadata-0"));
+  world.require("storage_info_missing_log", "storage info --log-dir DIR/d");
+}
+
 TEST_CASE("a directory that is nobody's is told apart") {
   World world;
   world.require("storage_info_unformatted", "storage info --log-dir DIR/d");
