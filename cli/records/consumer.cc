@@ -16,8 +16,12 @@ Answer<std::unique_ptr<Consumer>> Consumer::open(const Globals& globals, Options
   auto handle = rd_open(RD_KAFKA_CONSUMER, std::move(*configuration));
   if (!handle) return problem(std::move(handle).error());
   consumer->handle_ = std::move(*handle);
-  CLI_TRY(consumer->start());
-  return consumer;
+  auto started = consumer->start();
+  if (started) return consumer;
+  // A lookup reports refused credentials as a transport error; only the callback gets the reason.
+  rd_kafka_poll(consumer->handle_.get(), 0);
+  CLI_TRY(check_reachable(consumer->trouble_, consumer->options_.topic, globals.timeout));
+  return problem(std::move(started).error());
 }
 
 Consumer::~Consumer() {
