@@ -5,7 +5,6 @@
 #include "cli/local_problem.h"
 #include "cli/offline/machine.h"
 #include "cli/offline/voter_items.h"
-#include "node/metadata_log/metadata_partition.h"
 #include "node/metadata_log/quorum_inspection.h"
 #include "storage/log_directory.h"
 #include "storage/posix/posix_file_system.h"
@@ -103,14 +102,10 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
   return outcome;
 }
 
-/// Formatting creates the file of the quorum state, and the node does not start without it.
 Result<QuorumInspection> inspect_formatted(storage::FileSystem& files, const std::string& path) {
   ASSIGN_OR_RETURN(auto seen, node::inspect_quorum(files, path));
-  const auto state_file =
-      fmt::format("{}/{}/{}", path, node::kMetadataLogDirectory, node::QuorumState::kFileName);
-  ASSIGN_OR_RETURN(const bool has_state_file, files.exists(state_file));
-  if (!has_state_file && seen.fatal_damage() == nullptr)
-    seen.damage.push_back({state_file, std::nullopt, "the file with the node's votes is missing"});
+  ASSIGN_OR_RETURN(const auto missing, node::find_missing_state_file(files, path));
+  if (missing && seen.fatal_damage() == nullptr) seen.damage.push_back(*missing);
   return seen;
 }
 

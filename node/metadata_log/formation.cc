@@ -84,9 +84,9 @@ Status form(storage::FileSystem& files, const std::string& log_dir, const Format
 }
 
 Status check_formed(storage::FileSystem& files, const std::string& log_dir) {
+  ASSIGN_OR_RETURN(const auto missing, find_missing_state_file(files, log_dir));
+  if (!missing) return check_votes(files, log_dir);
   const auto directory = log_dir + "/" + kMetadataLogDirectory;
-  ASSIGN_OR_RETURN(const bool there, files.exists(directory + "/" + QuorumState::kFileName));
-  if (there) return check_votes(files, log_dir);
   return fail(ErrorCode::kCorrupt,
               fmt::format("{} has no {}: metadata is missing, and with it the votes that this node "
                           "gave; put that directory back, or take the node's vote away (millrace "

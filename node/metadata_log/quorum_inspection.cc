@@ -203,6 +203,15 @@ Result<std::vector<InspectedSnapshot>> inspect_snapshots(storage::FileSystem& fi
   return snapshots;
 }
 
+Result<std::optional<QuorumDamage>> find_missing_state_file(storage::FileSystem& files,
+                                                            const std::string& log_dir) {
+  const auto file = metadata_directory(log_dir) + "/" + QuorumState::kFileName;
+  ASSIGN_OR_RETURN(const bool exists, files.exists(file));
+  if (exists) return std::optional<QuorumDamage>();
+  return std::optional(
+      QuorumDamage{file, std::nullopt, "the file with the node's votes is missing"});
+}
+
 Result<InspectedLog> inspect_log(storage::FileSystem& files, const std::string& log_dir,
                                  std::optional<Offset> durable_end,
                                  const OnInspectedEntry& on_entry) {

@@ -72,6 +72,11 @@ struct QuorumInspection {
 Result<std::vector<InspectedSnapshot>> inspect_snapshots(storage::FileSystem& files,
                                                          const std::string& log_dir);
 
+/// Formatting creates the file of the quorum state, and the node does not start without it. Returns
+/// the damage if the file is missing. Errors: kIo.
+Result<std::optional<QuorumDamage>> find_missing_state_file(storage::FileSystem& files,
+                                                            const std::string& log_dir);
+
 /// Walks the entries up to the first that is damaged. Below `durable_end` what is missing is
 /// damage, above it was never acknowledged. Errors: kIo.
 Result<InspectedLog> inspect_log(storage::FileSystem& files, const std::string& log_dir,
