@@ -161,19 +161,21 @@ def clang_tidy(files, reported):
     sources = sources_to_check(files, sorted(name for name in commands if not name.startswith("build/")))
     headers = "|".join(re.escape(name) for name in reported if name.endswith((".h", ".cc")))
 
-    def stamp_of(source):
-        return cache() / "passed" / digest_of(source, set(reported))
+    # The digests are taken before clang-tidy runs, so that a file edited meanwhile is checked again.
+    stamps = {source: cache() / "passed" / digest_of(source, set(reported)) for source in sources}
 
     def passes(group: list[str]) -> bool:
         with tempfile.TemporaryDirectory(dir=BUILD) as folder:
             # As the main file, an old source would report its own findings.
-            is_main_file = len(group) == 1 and group[0] in reported
-            path = [ROOT / group[0]] if is_main_file else [write_group(group, pathlib.Path(folder)), "--checks=-bugprone-suspicious-include"]
-            done = output_of([CLANG_TIDY, "--quiet", f"--header-filter=/({headers})$", *path, "--", *flags_of(commands[group[0]], group[0])], BUILD)
+            if len(group) == 1 and group[0] in reported:
+                arguments = [ROOT / group[0]]
+            else:
+                arguments = ["--checks=-bugprone-suspicious-include", write_group(group, pathlib.Path(folder))]
+            done = output_of([CLANG_TIDY, "--quiet", f"--header-filter=/({headers})$", *arguments, "--", *flags_of(commands[group[0]], group[0])], BUILD)
         if done.returncode == 0:
             for source in group:
-                stamp_of(source).parent.mkdir(parents=True, exist_ok=True)
-                stamp_of(source).touch()
+                stamps[source].parent.mkdir(parents=True, exist_ok=True)
+                stamps[source].touch()
         elif len(group) == 1:
             print(done.stdout or done.stderr, flush=True)
         return done.returncode == 0
@@ -181,7 +183,7 @@ def clang_tidy(files, reported):
     unbuilt = sorted(set(sources) - commands.keys())
     for source in unbuilt:
         print(f"lint: clang-tidy cannot check {source}, because no target builds it; add it to a CMakeLists.txt")
-    unchecked = [each for each in sorted(commands.keys() & set(sources)) if not stamp_of(each).exists()]
+    unchecked = [each for each in sorted(commands.keys() & set(sources)) if not stamps[each].exists()]
     groups = groups_of([each for each in unchecked if each in reported], commands)
     groups += [[each] for each in unchecked if each not in reported]
     print(f"lint: clang-tidy checks {len(unchecked)} sources", flush=True)

@@ -67,6 +67,22 @@ class GroupsTest(unittest.TestCase):
         self.assertEqual(new_files.failing_sources(list("abcdefg"), lambda group: not {"b", "c"} <= set(group)), [])
 
 
+class PassedFilesTest(RepositoryTest):
+    def test_a_file_that_is_edited_while_it_is_checked_is_checked_again(self):
+        checked = []
+
+        def edit_and_pass(command, _):
+            checked.append((self.root / "old.cc").read_text())
+            (self.root / "old.cc").write_text("edited\n")
+            return subprocess.CompletedProcess(command, 0)
+
+        with mock.patch.multiple(new_files, ROOT=self.root, BUILD=self.root, cache=lambda: self.root / "cache",
+                                 prepare_build=lambda: {"old.cc": "clang++"}, output_of=edit_and_pass):
+            for _ in range(3):
+                self.assertTrue(new_files.clang_tidy(["old.cc"], ["old.cc"]))
+        self.assertEqual(checked, ["old.cc\n", "edited\n"])
+
+
 class ChangedFilesTest(RepositoryTest):
     def setUp(self):
         super().setUp()
