@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -84,12 +85,13 @@ class Sampler(threading.Thread):
         with open(self.file, "w", 1) as lines:
             while not self.stopping.wait(SAMPLE_SECONDS):
                 for node in self.nodes:
-                    with contextlib.suppress(OSError, KeyError):  # the node has a fault
+                    with contextlib.suppress(OSError, KeyError, http.client.HTTPException):  # the node has a fault
                         self.samples.append((time.monotonic() - began, node.number, sample(node)))
                         print(json.dumps(self.samples[-1]), file=lines)
 
     def finish(self):
         """Returns each figure's highest value on any node, for each period of the run."""
+        assert self.is_alive(), "the sampler has failed, so its figures do not cover the run"
         self.stopping.set()
         self.join()
         highest = collections.defaultdict(lambda: [0.0] * PERIODS)

@@ -149,7 +149,7 @@ class ProductionRun(chaos.Run):
         while time.monotonic() < end:
             counts[kind := next(kinds)] += 1
             self.attempt(self.inflict_and_recover, kind, random.Random(f"{self.options.seed} {kind} {counts[kind]}"), load)
-        self.report_resources(sampler.finish())
+        self.attempt(self.report_resources, sampler)
         for check in load.checks(counts.total()):
             self.note(f"{check.__qualname__} begins")
             self.attempt(check)
@@ -157,7 +157,8 @@ class ProductionRun(chaos.Run):
         print(*(f"{name}={count}" for name, count in load.totals().items()), flush=True)
         return counts
 
-    def report_resources(self, highest):
+    def report_resources(self, sampler):
+        highest = sampler.finish()
         print(f"The highest value on a node, in each of {node_resources.PERIODS} periods:")
         for name, values in highest.items():
             if max(values) >= 0.05 or not name.endswith("MB"):
