@@ -105,21 +105,22 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
                                     std::int32_t partition, std::int64_t timestamp,
                                     std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  for (bool is_retry = false;; is_retry = true) {
+  for (auto left = timeout;;) {
     const auto list = rd_empty_partition_list();
     auto* const lookup = rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
     lookup->offset = timestamp;
     // rd_kafka_query_watermark_offsets() can miss that one of its two requests has failed.
     auto error = rd_kafka_offsets_for_times(
-        handle, list.get(), static_cast<int>(std::min<std::int64_t>(timeout.count(), INT32_MAX)));
+        handle, list.get(), static_cast<int>(std::min<std::int64_t>(left.count(), INT32_MAX)));
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = lookup->err;
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return lookup->offset;
-    timeout =
+    // If failed logins took most of the time, they are the cause of the last attempt's timeout.
+    if (error == RD_KAFKA_RESP_ERR__TIMED_OUT && left < timeout / 2)
+      error = RD_KAFKA_RESP_ERR__AUTHENTICATION;
+    left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (is_retry && error == RD_KAFKA_RESP_ERR__TIMED_OUT)
-      error = RD_KAFKA_RESP_ERR__AUTHENTICATION;  // the cause of the retries
     // librdkafka's reconnect backoff paces the retries.
-    if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || timeout.count() <= 0)
+    if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || left.count() <= 0)
       return problem(rd_problem(error, topic,
                                 fmt::format("cannot list the offsets of {}/{}", topic, partition)));
   }

@@ -42,6 +42,11 @@ class MockCluster {
   void fail_next(kafka::ApiKey api, rd_kafka_resp_err_t error) {
     rd_kafka_mock_push_request_errors(cluster_, static_cast<std::int16_t>(api), 1, error);
   }
+  /// The first request fails, and the response to the second comes after any test's timeout.
+  void fail_next_then_hang(kafka::ApiKey api, rd_kafka_resp_err_t error) {
+    rd_kafka_mock_broker_push_request_error_rtts(cluster_, 1, static_cast<std::int16_t>(api), 2,
+                                                 error, 0, RD_KAFKA_RESP_ERR_NO_ERROR, 600'000);
+  }
   /// Queues more errors than a client can consume within a test's timeout.
   void fail_all(kafka::ApiKey api, rd_kafka_resp_err_t error) {
     const std::vector errors(200'000, error);
@@ -165,6 +170,14 @@ TEST_CASE("consume stops repeating an offset lookup at its timeout") {
   CAPTURE(result.out);
   REQUIRE(result.exit_code == 1);
   REQUIRE(Json::parse(result.out)["errors"][0]["code"] == "AUTHENTICATION");
+}
+
+TEST_CASE("consume reports the timeout of an offset lookup after one authentication error") {
+  MockCluster cluster;
+  cluster.fail_next_then_hang(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR__AUTHENTICATION);
+  const auto result = cluster.run("consume orders -p 0 -e --offset -1 --timeout 5s -o json");
+  CAPTURE(result.out);
+  REQUIRE(Json::parse(result.out)["errors"][0]["code"] == "TIMED_OUT");
 }
 
 TEST_CASE("consume reports the error of a refused offset lookup") {
