@@ -161,8 +161,10 @@ def clang_tidy(files, reported):
     sources = sources_to_check(files, sorted(name for name in commands if not name.startswith("build/")))
     headers = "|".join(re.escape(name) for name in reported if name.endswith((".h", ".cc")))
 
-    # The digests are taken before clang-tidy runs, so that a file edited meanwhile is checked again.
-    stamps = {source: cache() / "passed" / digest_of(source, set(reported)) for source in sources}
+    def stamp_of(source):
+        return cache() / "passed" / digest_of(source, set(reported))
+
+    stamps = {source: stamp_of(source) for source in sources}
 
     def passes(group: list[str]) -> bool:
         with tempfile.TemporaryDirectory(dir=BUILD) as folder:
@@ -174,8 +176,10 @@ def clang_tidy(files, reported):
             done = output_of([CLANG_TIDY, "--quiet", f"--header-filter=/({headers})$", *arguments, "--", *flags_of(commands[group[0]], group[0])], BUILD)
         if done.returncode == 0:
             for source in group:
-                stamps[source].parent.mkdir(parents=True, exist_ok=True)
-                stamps[source].touch()
+                # If the file was edited meanwhile, it is unknown which text clang-tidy has read.
+                if stamp_of(source) == stamps[source]:
+                    stamps[source].parent.mkdir(parents=True, exist_ok=True)
+                    stamps[source].touch()
         elif len(group) == 1:
             print(done.stdout or done.stderr, flush=True)
         return done.returncode == 0

@@ -68,6 +68,20 @@ class GroupsTest(unittest.TestCase):
 
 
 class PassedFilesTest(RepositoryTest):
+    def lint(self, run_clang_tidy):
+        with mock.patch.multiple(new_files, ROOT=self.root, BUILD=self.root, cache=lambda: self.root / "cache",
+                                 prepare_build=lambda: {"old.cc": "clang++"}, output_of=run_clang_tidy):
+            return new_files.clang_tidy(["old.cc"], ["old.cc"])
+
+    def test_text_that_was_replaced_before_its_check_is_not_recorded_as_passed(self):
+        def edit_and_pass(command, _):
+            (self.root / "old.cc").write_text("corrected\n")
+            return subprocess.CompletedProcess(command, 0)
+
+        self.assertTrue(self.lint(edit_and_pass))
+        self.git("checkout", "old.cc")
+        self.assertFalse(self.lint(lambda command, _: subprocess.CompletedProcess(command, 1, "a finding")))
+
     def test_a_file_that_is_edited_while_it_is_checked_is_checked_again(self):
         checked = []
 
@@ -76,10 +90,8 @@ class PassedFilesTest(RepositoryTest):
             (self.root / "old.cc").write_text("edited\n")
             return subprocess.CompletedProcess(command, 0)
 
-        with mock.patch.multiple(new_files, ROOT=self.root, BUILD=self.root, cache=lambda: self.root / "cache",
-                                 prepare_build=lambda: {"old.cc": "clang++"}, output_of=edit_and_pass):
-            for _ in range(3):
-                self.assertTrue(new_files.clang_tidy(["old.cc"], ["old.cc"]))
+        for _ in range(3):
+            self.assertTrue(self.lint(edit_and_pass))
         self.assertEqual(checked, ["old.cc\n", "edited\n"])
 
 
