@@ -114,7 +114,7 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
         handle, list.get(), static_cast<int>(std::min<std::int64_t>(left.count(), INT32_MAX)));
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = lookup->err;
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return lookup->offset;
-    // If failed logins took most of the time, they are the cause of the last attempt's timeout.
+    // If authentication failures took most of the time, they caused the last attempt's timeout.
     if (error == RD_KAFKA_RESP_ERR__TIMED_OUT && left < timeout / 2)
       error = RD_KAFKA_RESP_ERR__AUTHENTICATION;
     left =
