@@ -93,11 +93,11 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
         seen.log.unfinished_bytes));
   }
   for (const auto& damage : seen.damage) {
-    outcome.errors.push_back({ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
-                              damage.fatal
-                                  ? "restore a backup, or run millrace quorum remove-voter and "
-                                    "start with an empty directory"
-                                  : "the node starts all the same, from another snapshot"});
+    outcome.errors.push_back(
+        {ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
+         damage.fatal ? "run millrace quorum remove-voter and "
+                        "start with an empty directory, or restore a backup if it is the only voter"
+                      : "the node starts all the same, from another snapshot"});
   }
   return outcome;
 }
