@@ -32,7 +32,7 @@ basic_test_commands=("${bench_commands[@]}" javac:default-jdk-headless node:node
 test_packages=(
   "${clang_packages[@]}" clang-format-19 clang-tidy-19 shellcheck protobuf-compiler-grpc
   python3-yaml python3-jwt python3-cryptography python3-botocore
-  debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq libfaketime
+  debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )
 # Needed by ./dev soak as well: the test against moto runs the real aws command, and tests/package makes roots.

@@ -6,7 +6,6 @@ With MILLRACE_RECORD=NAME the programs in MILLRACE_BIN write such a directory in
 
 import json
 import os
-import pathlib
 import re
 import shutil
 import tarfile
@@ -200,10 +199,10 @@ def recreate(node, topic):
 
 
 def clock_environment(start_seconds: int) -> dict[str, str]:
-    """Returns environment variables with which a process's wall clock continues from that Unix time."""
-    library = next(pathlib.Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
-    assert library, "this test sets the clock of a node; install the package libfaketime"
-    return {"LD_PRELOAD": str(library), "FAKETIME": f"{start_seconds - int(time.time()):+d}", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+    """Returns environment variables with which a node's wall clock continues from that Unix time."""
+    library = (harness.BIN / "shifted_clock").resolve()
+    assert library.exists(), f"{library} is missing; run ./dev build release shifted_clock"
+    return {"LD_PRELOAD": str(library), "MILLRACE_TEST_CLOCK_SHIFT_SECONDS": str(start_seconds - int(time.time()))}
 
 
 class ReleaseDirectoryTest(unittest.TestCase):
@@ -233,7 +232,7 @@ class ReleaseDirectoryTest(unittest.TestCase):
         self.assertEqual(node.stop(), 0, node.log_tail())
         node.start()
         self.check_additions(contents(node), expected)
-        self.assertEqual(node.stop(), 0, node.log_tail())  # after a kill, libfaketime's files would stay in /dev/shm
+        self.assertEqual(node.stop(), 0, node.log_tail())
 
     def check_additions(self, after, expected):
         """One record in each partition, by a new producer, and a new group."""

@@ -17,6 +17,11 @@ add_library(millrace_relay STATIC relay.cc)
 target_include_directories(millrace_relay PUBLIC ${CMAKE_SOURCE_DIR})
 target_link_libraries(millrace_relay PUBLIC millrace_base Threads::Threads)
 
+# The file is named like a program, so that a test can list it in PROGRAMS. A library cannot be linked with -pie.
+add_library(shifted_clock MODULE shifted_clock.cc)
+set_target_properties(shifted_clock PROPERTIES
+  PREFIX "" SUFFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} LINK_OPTIONS "")
+
 add_subdirectory(broker_harness)
 add_subdirectory(quorum)
 add_subdirectory(scripted_source)
