@@ -105,7 +105,10 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
 Result<QuorumInspection> inspect_formatted(storage::FileSystem& files, const std::string& path) {
   ASSIGN_OR_RETURN(auto seen, node::inspect_quorum(files, path));
   ASSIGN_OR_RETURN(const auto missing, node::find_missing_state_file(files, path));
-  if (missing && seen.fatal_damage() == nullptr) seen.damage.push_back(*missing);
+  if (!missing) return seen;
+  // The inspection describes a missing file as an empty one.
+  std::erase_if(seen.damage, [&](const auto& each) { return each.file == missing->file; });
+  seen.damage.push_back(*missing);
   return seen;
 }
 

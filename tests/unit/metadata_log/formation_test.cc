@@ -129,7 +129,9 @@ TEST_CASE("a directory that lost the place for its votes is noticed") {
     REQUIRE_OK(form(files, "/d", formation(9, voter), kNow));
     REQUIRE_OK(check_formed(files, "/d"));
     REQUIRE_OK(files.remove_file("/d/__cluster_metadata-0/quorum-state"));
-    REQUIRE_ERROR(check_formed(files, "/d"), ErrorCode::kCorrupt);
+    const auto formed = check_formed(files, "/d");
+    REQUIRE_ERROR(formed, ErrorCode::kCorrupt);
+    REQUIRE(formed.error().message.ends_with("restore a backup if it is the only voter"));
   }
 }
 

@@ -227,6 +227,14 @@ TEST_CASE("storage info fails for a formatted directory without its metadata log
   world.require("storage_info_missing_log", "storage info --log-dir DIR/d");
 }
 
+TEST_CASE("storage info reports a deleted quorum-state as missing") {
+  World world;
+  world.format();
+  world.run_node();
+  std::filesystem::remove(world.path("d/__cluster_metadata-0/quorum-state"));
+  world.require("storage_info_missing_state", "storage info --log-dir DIR/d");
+}
+
 TEST_CASE("a directory that is nobody's is told apart") {
   World world;
   world.require("storage_info_unformatted", "storage info --log-dir DIR/d");
