@@ -60,6 +60,8 @@ class GroupMember final : public RecordSource, public RdTrouble {
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       Position& position = assigned_[message->partition];
       if (!position.is_at_limit) position = {message->offset, true};
+    } else if (message->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && !has_assignment_) {
+      CLI_TRY(check_topic_exists());
     } else {
       CLI_TRY(check(message->err, "read"));
       fill_record(options_.topic, *message, record);
@@ -116,6 +118,17 @@ class GroupMember final : public RecordSource, public RdTrouble {
     bool is_commit_checked = false;
     bool is_at_limit = false;
   };
+
+  /// librdkafka also reports an unknown topic if it cannot get the metadata before a join.
+  Answer<void> check_topic_exists() {
+    CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+    auto partitions = rd_partitions(handle_.get(), options_.topic, timeout_);
+    if (partitions) return {};
+    // Only the error callback, which a poll runs, learns of refused credentials.
+    const RdMessage ignored(rd_kafka_consumer_poll(handle_.get(), 0), rd_kafka_message_destroy);
+    CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+    return problem(std::move(partitions).error());
+  }
 
   /// Returns false for a record at or after the limit, which must not be committed.
   bool try_advance(const Record& record) {

@@ -1,9 +1,13 @@
 #!/usr/bin/python3
-"""millrace consume --group commits what it has printed, and nothing else."""
+"""millrace consume --group commits what it has printed, and nothing else, and names the cause of a failed join."""
 
+import tempfile
 import unittest
 
 import harness
+from harness.dropping_proxy import DroppingProxy
+
+SASL_AUTHENTICATE = 36
 
 
 class ConsumeGroupTest(harness.NodeTest):
@@ -39,6 +43,30 @@ class ConsumeGroupTest(harness.NodeTest):
         for flags in (["-p", "0"], ["--offset", "7"]):
             done = self.node.millrace("consume", self.name, "--group", "g", *flags, check=False)
             self.assertEqual(done.returncode, 2, done.stderr)
+
+
+class DeletedUserTest(unittest.TestCase):
+    def setUp(self):
+        self.node = harness.Node(self.enterContext(tempfile.TemporaryDirectory()))
+        sasl_address = f"127.0.0.1:{harness.free_ports(1)[0]}"
+        self.proxy = DroppingProxy(self, sasl_address)
+        self.node.settings |= {"listeners": f"PLAINTEXT://{self.node.address},SASL_PLAINTEXT://{sasl_address}",
+                               "advertised.listeners": f"PLAINTEXT://{self.node.address},SASL_PLAINTEXT://{self.proxy.address}",
+                               "sasl.enabled.mechanisms": "PLAIN"}
+        self.addCleanup(self.node.stop)
+        self.node.start().create_topic("orders")
+
+    def test_a_user_who_is_deleted_before_the_join_gets_an_authentication_failure(self):
+        self.node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
+        self.node.millrace("group", "seek", "readers", "orders", "--to", "0")  # loads the coordinator
+        # librdkafka's second connection is the one to the coordinator.
+        self.proxy.drop("millrace-consume", SASL_AUTHENTICATE, 2, lambda: self.node.millrace("user", "delete", "ann", "--yes"))
+        done = self.node.millrace("-b", self.proxy.address, "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=PLAIN",
+                                  "-X", "sasl.username=ann", "-X", "sasl.password=pencil",
+                                  "consume", "orders", "--group", "readers", check=False)
+        self.assertTrue(self.proxy.has_dropped, done.stderr)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("the user may have been deleted", done.stderr)
 
 
 if __name__ == "__main__":
