@@ -93,11 +93,12 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
         seen.log.unfinished_bytes));
   }
   for (const auto& damage : seen.damage) {
-    outcome.errors.push_back(
-        {ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
-         damage.fatal ? "run millrace quorum remove-voter and "
-                        "start with an empty directory, or restore a backup if it is the only voter"
-                      : "the node starts all the same, from another snapshot"});
+    outcome.errors.push_back({ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
+                              damage.fatal
+                                  ? "with other voters, run millrace quorum remove-voter and start "
+                                    "with an empty directory; if it is the only voter, keep this "
+                                    "directory and restore a backup, which lacks all later changes"
+                                  : "the node starts all the same, from another snapshot"});
   }
   return outcome;
 }
@@ -105,10 +106,7 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
 Result<QuorumInspection> inspect_formatted(storage::FileSystem& files, const std::string& path) {
   ASSIGN_OR_RETURN(auto seen, node::inspect_quorum(files, path));
   ASSIGN_OR_RETURN(const auto missing, node::find_missing_state_file(files, path));
-  if (!missing) return seen;
-  // The inspection describes a missing file as an empty one.
-  std::erase_if(seen.damage, [&](const auto& each) { return each.file == missing->file; });
-  seen.damage.push_back(*missing);
+  if (missing && seen.fatal_damage() == nullptr) seen.damage.push_back(*missing);
   return seen;
 }
 

@@ -118,7 +118,8 @@ Status Node::Impl::check_metadata_end() const {
   return fail(
       ErrorCode::kCorrupt,
       fmt::format("the metadata in {0}/__cluster_metadata-0 ends at offset {1}, but {0} was "
-                  "used up to offset {2}: metadata is missing; put that directory back",
+                  "used up to offset {2}: metadata is missing; put that directory back as it was "
+                  "at the node's last stop",
                   config.data_directory, member->log_end().value(),
                   store->directory().materialised_offset()));
 }

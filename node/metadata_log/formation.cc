@@ -89,9 +89,9 @@ Status check_formed(storage::FileSystem& files, const std::string& log_dir) {
   const auto directory = log_dir + "/" + kMetadataLogDirectory;
   return fail(ErrorCode::kCorrupt,
               fmt::format("{} has no {}: metadata is missing, and with it the votes that this node "
-                          "gave; put that directory back, or take the node's vote away (millrace "
-                          "quorum remove-voter) and format an empty directory for it, or restore a "
-                          "backup if it is the only voter",
+                          "gave; put that directory back as it was at the node's last stop, or "
+                          "take the node's vote away (millrace quorum remove-voter) and format an "
+                          "empty directory for it, or restore a backup if it is the only voter",
                           directory, QuorumState::kFileName));
 }
 

@@ -140,14 +140,18 @@ bool leads_up_to(const InspectedLog& log, const SnapshotId& id) {
 }
 
 /// A place for votes that was wiped looks as if this node had never given one.
-void judge_state(const std::string& directory, QuorumInspection& seen) {
+Status judge_state(storage::FileSystem& files, const std::string& log_dir, QuorumInspection& seen) {
   const bool ran = seen.log.end > Offset(0) || seen.log.damage ||
                    std::any_of(seen.snapshots.begin(), seen.snapshots.end(),
                                [](const auto& each) { return each.id.end > Offset(0); });
-  if (seen.state || !ran) return;
-  seen.damage.push_back({directory + "/" + QuorumState::kFileName, std::nullopt,
-                         "it holds nothing, and this node has taken part in a quorum: its term and "
-                         "the votes that it gave are missing"});
+  if (seen.state || !ran) return {};
+  ASSIGN_OR_RETURN(const auto missing, find_missing_state_file(files, log_dir));
+  const QuorumDamage empty{
+      metadata_directory(log_dir) + "/" + QuorumState::kFileName, std::nullopt,
+      "it holds nothing, and this node has taken part in a quorum: its term and "
+      "the votes that it gave are missing"};
+  seen.damage.push_back(missing.value_or(empty));
+  return {};
 }
 
 /// Whether snapshots and log together have everything.
@@ -237,7 +241,7 @@ Result<QuorumInspection> inspect_quorum(storage::FileSystem& files, const std::s
   if (!seen.state) {
     ASSIGN_OR_RETURN(seen.state, QuorumState::look(files, directory));
   }
-  judge_state(directory, seen);
+  RETURN_IF_ERROR(judge_state(files, log_dir, seen));
   if (seen.log.damage) seen.damage.push_back(*seen.log.damage);
   judge(directory, seen);
   return seen;
