@@ -200,7 +200,7 @@ def recreate(node, topic):
 
 def clock_environment(start_seconds: int) -> dict[str, str]:
     """Returns environment variables with which a node's wall clock continues from that Unix time."""
-    library = (harness.BIN / "shifted_clock").resolve()
+    library = harness.ROOT / "build" / "release" / "bin" / "shifted_clock"  # MILLRACE_BIN may hold only the product
     assert library.exists(), f"{library} is missing; run ./dev build release shifted_clock"
     return {"LD_PRELOAD": str(library), "MILLRACE_TEST_CLOCK_SHIFT_SECONDS": str(start_seconds - int(time.time()))}
 
