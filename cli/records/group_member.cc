@@ -9,6 +9,10 @@
 namespace millrace::cli {
 namespace {
 
+constexpr auto kUnknownTopic = RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
+/// Short, because the command notices neither an interrupt nor an authentication failure meanwhile.
+constexpr std::chrono::seconds kTopicLookupTimeout{2};
+
 /// After an authentication error, librdkafka repeats a member's ListOffsets request. It does not
 /// repeat OffsetFetch, so the member would wait for the next rebalance.
 bool is_retried(const rd_kafka_message_t& error) {
@@ -56,12 +60,13 @@ class GroupMember final : public RecordSource, public RdTrouble {
                             rd_kafka_message_destroy);
     if (message == nullptr || is_retried(*message)) {
       CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+      if (must_verify_topic_ && !has_assignment_) CLI_TRY(verify_topic());
       if (options_.quick_end && wait_ms > 0) note_commits_behind_stable_end();
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       Position& position = assigned_[message->partition];
       if (!position.is_at_limit) position = {message->offset, true};
-    } else if (message->err == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART && !has_assignment_) {
-      CLI_TRY(check_topic_exists());
+    } else if (message->err == kUnknownTopic && !has_assignment_) {
+      must_verify_topic_ = true;
     } else {
       CLI_TRY(check(message->err, "read"));
       fill_record(options_.topic, *message, record);
@@ -119,15 +124,13 @@ class GroupMember final : public RecordSource, public RdTrouble {
     bool is_at_limit = false;
   };
 
-  /// librdkafka also reports an unknown topic if it cannot get the metadata before a join.
-  Answer<void> check_topic_exists() {
-    CLI_TRY(check_reachable(*this, options_.topic, timeout_));
-    auto partitions = rd_partitions(handle_.get(), options_.topic, timeout_);
-    if (partitions) return {};
-    // Only the error callback, which a poll runs, learns of refused credentials.
-    const RdMessage ignored(rd_kafka_consumer_poll(handle_.get(), 0), rd_kafka_message_destroy);
-    CLI_TRY(check_reachable(*this, options_.topic, timeout_));
-    return problem(std::move(partitions).error());
+  /// librdkafka also reports an unknown topic if it cannot get the metadata before a join. A lookup
+  /// that fails for another reason is repeated after the next poll.
+  Answer<void> verify_topic() {
+    auto partitions = rd_partitions(handle_.get(), options_.topic, kTopicLookupTimeout);
+    must_verify_topic_ = !partitions;
+    if (partitions || partitions.error().code != rd_kafka_err2name(kUnknownTopic)) return {};
+    return check(kUnknownTopic, "read");
   }
 
   /// Returns false for a record at or after the limit, which must not be committed.
@@ -202,6 +205,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
   const std::chrono::milliseconds timeout_;
   std::map<std::int32_t, Position> assigned_;
   bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
+  bool must_verify_topic_ = false;
   bool has_paused_ = false;
   bool has_timed_out_ = false;
   RdHandle handle_{nullptr, rd_kafka_destroy};

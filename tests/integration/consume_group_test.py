@@ -45,7 +45,7 @@ class ConsumeGroupTest(harness.NodeTest):
             self.assertEqual(done.returncode, 2, done.stderr)
 
 
-class DeletedUserTest(unittest.TestCase):
+class FaultBeforeJoinTest(unittest.TestCase):
     def setUp(self):
         self.node = harness.Node(self.enterContext(tempfile.TemporaryDirectory()))
         sasl_address = f"127.0.0.1:{harness.free_ports(1)[0]}"
@@ -55,18 +55,35 @@ class DeletedUserTest(unittest.TestCase):
                                "sasl.enabled.mechanisms": "PLAIN"}
         self.addCleanup(self.node.stop)
         self.node.start().create_topic("orders")
-
-    def test_a_user_who_is_deleted_before_the_join_gets_an_authentication_failure(self):
+        self.node.millrace("produce", "orders", stdin="first")
         self.node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
         self.node.millrace("group", "seek", "readers", "orders", "--to", "0")  # loads the coordinator
-        # librdkafka's second connection is the one to the coordinator.
-        self.proxy.drop("millrace-consume", SASL_AUTHENTICATE, 2, lambda: self.node.millrace("user", "delete", "ann", "--yes"))
+
+    def consume(self, authentication_number, fault, *flags):
+        """Runs `fault` while librdkafka authenticates a connection. The second connection goes to the coordinator."""
+        self.proxy.drop("millrace-consume", SASL_AUTHENTICATE, authentication_number, fault)
         done = self.node.millrace("-b", self.proxy.address, "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=PLAIN",
-                                  "-X", "sasl.username=ann", "-X", "sasl.password=pencil",
-                                  "consume", "orders", "--group", "readers", check=False)
+                                  "-X", "sasl.username=ann", "-X", "sasl.password=pencil", "--timeout", "60s",
+                                  "consume", "orders", "--group", "readers", *flags, check=False)
         self.assertTrue(self.proxy.has_dropped, done.stderr)
+        return done
+
+    def test_a_deleted_user_gets_an_authentication_failure(self):
+        done = self.consume(2, lambda: self.node.millrace("user", "delete", "ann", "--yes"))
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertIn("the user may have been deleted", done.stderr)
+
+    def test_a_deleted_topic_is_reported(self):
+        done = self.consume(1, lambda: self.node.millrace("topic", "delete", "orders", "--yes"))
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("unknown topic", done.stderr)
+
+    def test_the_member_joins_after_a_restart_of_the_node(self):
+        def restart():
+            self.node.kill()
+            self.node.spawn()
+        done = self.consume(2, restart, "-n", "1")
+        self.assertEqual((done.returncode, done.stdout), (0, "first\n"), done.stderr)
 
 
 if __name__ == "__main__":
