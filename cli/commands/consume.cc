@@ -3,6 +3,7 @@
 #include <limits>
 #include <ostream>
 
+#include "cli/client/properties.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/share_member.h"
 #include "cli/context.h"
@@ -120,7 +121,11 @@ Answer<std::unique_ptr<RecordSource>> open_member(Context& context, const Offset
                                  "millrace group seek resets a group to any offset"));
   }
   CLI_TRY(check_topic_is_usable(context, options.topic, {}));
-  return join_group(context.globals(), std::move(options));
+  if (is_login_of_librdkafka(context.globals().properties))
+    return join_group(context.globals(), std::move(options));
+  CLI_LET(client, context.client());
+  CLI_LET(monitor, TopicMonitor::create(*client, options.topic));
+  return join_group(context.globals(), std::move(options), std::move(monitor));
 }
 
 Answer<std::unique_ptr<RecordSource>> open_share_member(Context& context) {

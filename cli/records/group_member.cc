@@ -3,8 +3,10 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <future>
 #include <map>
 #include <span>
+#include <thread>
 
 namespace millrace::cli {
 namespace {
@@ -12,6 +14,7 @@ namespace {
 constexpr auto kUnknownTopic = RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
 /// Short, because the command notices neither an interrupt nor an authentication failure meanwhile.
 constexpr std::chrono::seconds kTopicLookupTimeout{2};
+constexpr std::chrono::seconds kDestroyTimeout{2};
 
 /// After an authentication error, librdkafka repeats a member's ListOffsets request. It does not
 /// repeat OffsetFetch, so the member would wait for the next rebalance.
@@ -20,22 +23,42 @@ bool is_retried(const rd_kafka_message_t& error) {
                                                         : is_transient(error.err);
 }
 
-/// Derives from RdTrouble, since librdkafka gives one pointer to all callbacks.
-class GroupMember final : public RecordSource, public RdTrouble {
+/// librdkafka 2.0.2 can wait for ever when it destroys a member whose topic was deleted (its pull
+/// request 4724). The thread that is then left behind keeps `trouble` alive for the callbacks.
+void destroy_with_timeout(RdHandle handle, std::shared_ptr<RdTrouble> trouble) {
+  std::promise<void> destroyed;
+  const auto done = destroyed.get_future();
+  std::thread thread([raw = handle.release(), trouble = std::move(trouble),
+                      destroyed = std::move(destroyed)]() mutable {
+    rd_kafka_destroy_flags(raw, RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    destroyed.set_value();
+  });
+  if (done.wait_for(kDestroyTimeout) == std::future_status::ready) {
+    thread.join();
+  } else {
+    thread.detach();
+  }
+}
+
+class GroupMember final : public RecordSource {
  public:
-  GroupMember(const Globals& globals, MemberOptions options)
-      : options_(std::move(options)), timeout_(globals.timeout) {}
+  GroupMember(const Globals& globals, MemberOptions options, std::optional<TopicMonitor> monitor)
+      : options_(std::move(options)), timeout_(globals.timeout), monitor_(std::move(monitor)) {
+    callbacks_->member = this;
+  }
   GroupMember(const GroupMember&) = delete;
   GroupMember& operator=(const GroupMember&) = delete;
   ~GroupMember() override {
     if (!handle_) return;
-    // Leaving the group waits for its coordinator.
-    if (!down_since() && !has_timed_out_) rd_kafka_consumer_close(handle_.get());
-    rd_kafka_destroy_flags(handle_.release(), RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    // Leaving the group waits for its coordinator, and would commit to a recreated topic.
+    if (!callbacks_->down_since() && !has_timed_out_ &&
+        (!monitor_ || check_topic(monitor_->refresh())))
+      rd_kafka_consumer_close(handle_.get());
+    destroy_with_timeout(std::move(handle_), callbacks_);
   }
 
   Answer<void> join(const Globals& globals) {
-    auto configuration = rd_reader_configuration(globals, *this, options_.quick_end);
+    auto configuration = rd_reader_configuration(globals, *callbacks_, options_.quick_end);
     if (!configuration) return problem(std::move(configuration).error());
     auto* const raw = configuration->get();
     CLI_TRY(rd_set(raw, "group.id", options_.group));
@@ -56,10 +79,11 @@ class GroupMember final : public RecordSource, public RdTrouble {
   }
 
   Answer<Event> next(Record& record, int wait_ms) override {
+    if (monitor_) CLI_TRY(check_topic(monitor_->maybe_refresh()));
     const RdMessage message(rd_kafka_consumer_poll(handle_.get(), wait_ms),
                             rd_kafka_message_destroy);
     if (message == nullptr || is_retried(*message)) {
-      CLI_TRY(check_reachable(*this, options_.topic, timeout_));
+      CLI_TRY(check_reachable(*callbacks_, options_.topic, timeout_));
       if (must_verify_topic_ && !has_assignment_) CLI_TRY(verify_topic());
       if (options_.quick_end && wait_ms > 0) note_commits_behind_stable_end();
     } else if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
@@ -102,6 +126,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
   }
 
   Answer<void> finish() override {
+    if (monitor_) CLI_TRY(check_topic(monitor_->refresh()));
     const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> queue(
         rd_kafka_queue_new(handle_.get()), rd_kafka_queue_destroy);
     constexpr const char* kAttempt = "commit the offsets of";
@@ -117,6 +142,11 @@ class GroupMember final : public RecordSource, public RdTrouble {
   }
 
  private:
+  /// librdkafka gives one pointer to all callbacks. Only polling and closing call on_rebalance().
+  struct CallbackState : RdTrouble {
+    GroupMember* member = nullptr;
+  };
+
   struct Position {
     std::int64_t next = RD_KAFKA_OFFSET_INVALID;
     bool is_at_end = false;
@@ -171,7 +201,7 @@ class GroupMember final : public RecordSource, public RdTrouble {
 
   static void on_rebalance(rd_kafka_t* handle, rd_kafka_resp_err_t event,
                            rd_kafka_topic_partition_list_t* partitions, void* trouble) {
-    auto& self = static_cast<GroupMember&>(*static_cast<RdTrouble*>(trouble));
+    auto& self = *static_cast<CallbackState*>(static_cast<RdTrouble*>(trouble))->member;
     const bool is_assigned = event == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS;
     self.has_assignment_ = is_assigned;
     for (const auto& each : std::span(partitions->elems, partitions->cnt)) {
@@ -189,6 +219,23 @@ class GroupMember final : public RecordSource, public RdTrouble {
     }
   }
 
+  [[nodiscard]] Answer<void> check_topic(TopicMonitor::State state) const {
+    if (state == TopicMonitor::State::kUnchanged) return {};
+    Problem failure{ExitCode::kFailed, "UNKNOWN_TOPIC_OR_PARTITION", options_.topic,
+                    fmt::format("cannot read {} as group {}: the topic was deleted", options_.topic,
+                                options_.group),
+                    "millrace topic list shows the topics"};
+    if (state == TopicMonitor::State::kRecreated) {
+      // librdkafka's periodic commit can come between the recreation and the next lookup.
+      failure.message += " and recreated";
+      failure.hint = fmt::format(
+          "the group may have offsets of the old topic; millrace group seek {} {} --to start "
+          "resets them",
+          options_.group, options_.topic);
+    }
+    return problem(std::move(failure));
+  }
+
   [[nodiscard]] Answer<void> check(rd_kafka_resp_err_t error, std::string_view attempt) const {
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return {};
     const std::string attempted =
@@ -203,18 +250,21 @@ class GroupMember final : public RecordSource, public RdTrouble {
 
   const MemberOptions options_;
   const std::chrono::milliseconds timeout_;
+  std::optional<TopicMonitor> monitor_;
   std::map<std::int32_t, Position> assigned_;
   bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
   bool must_verify_topic_ = false;
   bool has_paused_ = false;
   bool has_timed_out_ = false;
+  const std::shared_ptr<CallbackState> callbacks_ = std::make_shared<CallbackState>();
   RdHandle handle_{nullptr, rd_kafka_destroy};
 };
 
 }  // namespace
 
-Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options) {
-  auto member = std::make_unique<GroupMember>(globals, std::move(options));
+Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options,
+                                                 std::optional<TopicMonitor> monitor) {
+  auto member = std::make_unique<GroupMember>(globals, std::move(options), std::move(monitor));
   CLI_TRY(member->join(globals));
   return std::unique_ptr<RecordSource>(std::move(member));
 }

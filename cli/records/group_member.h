@@ -1,9 +1,11 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "cli/records/record_source.h"
+#include "cli/records/topic_monitor.h"
 
 namespace millrace::cli {
 
@@ -16,7 +18,9 @@ struct MemberOptions {
 };
 
 /// Reads a topic as a member of a consumer group. It commits only what on_written() has confirmed:
-/// a record may be read twice, but is never skipped.
-Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options);
+/// a record may be read twice, but is never skipped. With a `monitor`, the member fails when its
+/// topic is deleted.
+Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options,
+                                                 std::optional<TopicMonitor> monitor = {});
 
 }  // namespace millrace::cli

@@ -1,9 +1,12 @@
 #!/usr/bin/python3
-"""millrace consume --group commits what it has printed, and nothing else, and names the cause of a failed join."""
+"""millrace consume --group commits what it has printed, and nothing else, and reports a failed join or a deleted topic."""
 
+import signal
+import subprocess
 import tempfile
 import unittest
 
+import confluent_kafka
 import harness
 from harness.dropping_proxy import DroppingProxy
 
@@ -45,6 +48,54 @@ class ConsumeGroupTest(harness.NodeTest):
             self.assertEqual(done.returncode, 2, done.stderr)
 
 
+class TopicDeletionTest(harness.NodeTest):
+    settings = {"group.initial.rebalance.delay.ms": "0"}
+
+    def setUp(self):
+        """Starts a member that has printed one record, and commits only when it ends."""
+        self.name = self._testMethodName
+        self.node.create_topic(self.name)
+        self.node.millrace("produce", self.name, stdin="old")
+        self.member = self.enterContext(subprocess.Popen(
+            [harness.BIN / "millrace", "-b", self.node.address, "-X", "auto.commit.interval.ms=3600000",
+             "consume", self.name, "--group", self.name], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(self.member.kill)
+        self.assertEqual(self.member.stdout.readline(), "old\n")
+
+    def wait_for_failure(self):
+        errors = self.member.communicate(timeout=harness.COMMAND_SECONDS)[1]
+        self.assertEqual(self.member.returncode, 1, errors)
+        return errors
+
+    def recreate_topic_while_member_is_stopped(self):
+        self.member.send_signal(signal.SIGSTOP)
+        self.node.millrace("topic", "delete", self.name, "--yes")
+        self.node.create_topic(self.name)
+        self.node.millrace("produce", self.name, stdin="first\nsecond\n")
+
+    def check_recreation_is_reported_without_commit(self):
+        self.assertIn("the topic was deleted and recreated", self.wait_for_failure())
+        consumer = confluent_kafka.Consumer({"bootstrap.servers": self.node.address, "group.id": self.name})
+        self.addCleanup(consumer.close)
+        committed = consumer.committed([confluent_kafka.TopicPartition(self.name, 0)], harness.COMMAND_SECONDS)
+        self.assertEqual(committed[0].offset, confluent_kafka.OFFSET_INVALID)
+
+    def test_a_deletion_ends_the_member(self):
+        self.node.millrace("topic", "delete", self.name, "--yes")
+        self.assertRegex(self.wait_for_failure(), "unknown topic|the topic was deleted")
+
+    def test_a_recreation_ends_the_member(self):
+        self.recreate_topic_while_member_is_stopped()
+        self.member.send_signal(signal.SIGCONT)
+        self.check_recreation_is_reported_without_commit()
+
+    def test_an_interrupt_after_a_recreation_commits_nothing(self):
+        self.recreate_topic_while_member_is_stopped()
+        self.member.send_signal(signal.SIGINT)
+        self.member.send_signal(signal.SIGCONT)
+        self.check_recreation_is_reported_without_commit()
+
+
 class FaultBeforeJoinTest(unittest.TestCase):
     def setUp(self):
         self.node = harness.Node(self.enterContext(tempfile.TemporaryDirectory()))
@@ -76,7 +127,7 @@ class FaultBeforeJoinTest(unittest.TestCase):
     def test_a_deleted_topic_is_reported(self):
         done = self.consume(1, lambda: self.node.millrace("topic", "delete", "orders", "--yes"))
         self.assertEqual(done.returncode, 1, done.stderr)
-        self.assertIn("unknown topic", done.stderr)
+        self.assertRegex(done.stderr, "unknown topic|the topic was deleted")
 
     def test_the_member_joins_after_a_restart_of_the_node(self):
         def restart():
