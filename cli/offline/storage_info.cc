@@ -94,7 +94,7 @@ Outcome outcome_of(const std::string& path, const DirectoryIdentity& identity,
   }
   for (const auto& damage : seen.damage) {
     outcome.errors.push_back({ExitCode::kFailed, "CORRUPT", damage.file, damage.describe(),
-                              damage.fatal
+                              seen.fatal_damage() != nullptr
                                   ? "with other voters, run millrace quorum remove-voter and start "
                                     "with an empty directory; if it is the only voter, keep this "
                                     "directory and restore a backup, which lacks all later changes"

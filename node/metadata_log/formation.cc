@@ -15,6 +15,10 @@
 namespace millrace::node {
 namespace {
 
+constexpr std::string_view kAdviceForLostVotes =
+    "with other voters, run millrace quorum remove-voter and format an empty directory for this "
+    "node, or keep this directory and restore a backup if it is the only voter";
+
 /// What an interrupted formation may have left in the metadata log's directory: the place for
 /// votes, the first snapshot and the first users and voters, whole or begun. A replica that ran has
 /// more than that.
@@ -51,10 +55,7 @@ Status check_votes(storage::FileSystem& files, const std::string& log_dir) {
   ASSIGN_OR_RETURN(const auto seen, inspect_quorum(files, log_dir));
   const auto* damage = seen.fatal_damage();
   if (damage == nullptr) return {};
-  return fail(ErrorCode::kCorrupt,
-              damage->describe() +
-                  "; take the node's vote away (millrace quorum remove-voter) and format an empty "
-                  "directory for it, or restore a backup if it is the only voter");
+  return fail(ErrorCode::kCorrupt, fmt::format("{}; {}", damage->describe(), kAdviceForLostVotes));
 }
 
 }  // namespace
@@ -87,12 +88,11 @@ Status check_formed(storage::FileSystem& files, const std::string& log_dir) {
   ASSIGN_OR_RETURN(const auto missing, find_missing_state_file(files, log_dir));
   if (!missing) return check_votes(files, log_dir);
   const auto directory = log_dir + "/" + kMetadataLogDirectory;
-  return fail(ErrorCode::kCorrupt,
-              fmt::format("{} has no {}: metadata is missing, and with it the votes that this node "
-                          "gave; put that directory back as it was at the node's last stop, or "
-                          "take the node's vote away (millrace quorum remove-voter) and format an "
-                          "empty directory for it, or restore a backup if it is the only voter",
-                          directory, QuorumState::kFileName));
+  return fail(
+      ErrorCode::kCorrupt,
+      fmt::format("{} has no {}: metadata is missing, and with it the votes that this node "
+                  "gave; put that directory back as it was at the node's last stop; otherwise, {}",
+                  directory, QuorumState::kFileName, kAdviceForLostVotes));
 }
 
 }  // namespace millrace::node

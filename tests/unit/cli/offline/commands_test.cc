@@ -227,6 +227,18 @@ TEST_CASE("storage info fails for a formatted directory without its metadata log
   world.require("storage_info_missing_log", "storage info --log-dir DIR/d");
 }
 
+TEST_CASE("storage info does not promise a start when the only snapshot is corrupt") {
+  World world;
+  world.format();
+  world.run_node();
+  std::filesystem::resize_file(
+      world.path("d/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"), 0);
+  const auto result = world.run("storage info --log-dir DIR/d");
+  INFO(result.err);
+  REQUIRE(result.exit_code == 1);
+  REQUIRE(result.err.find("from another snapshot") == std::string::npos);
+}
+
 TEST_CASE("storage info reports a deleted quorum-state as missing") {
   World world;
   world.format();
