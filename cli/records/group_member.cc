@@ -7,6 +7,7 @@
 #include <map>
 #include <span>
 #include <thread>
+#include <utility>
 
 namespace millrace::cli {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 constexpr auto kUnknownTopic = RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART;
 /// Short, because the command notices neither an interrupt nor an authentication failure meanwhile.
 constexpr std::chrono::seconds kTopicLookupTimeout{2};
+constexpr std::chrono::seconds kTopicMonitorInterval{1};
 constexpr std::chrono::seconds kDestroyTimeout{2};
 
 /// After an authentication error, librdkafka repeats a member's ListOffsets request. It does not
@@ -50,11 +52,14 @@ class GroupMember final : public RecordSource {
   GroupMember& operator=(const GroupMember&) = delete;
   ~GroupMember() override {
     if (!handle_) return;
-    // Leaving the group waits for its coordinator, and would commit to a recreated topic.
-    if (!callbacks_->down_since() && !has_timed_out_ &&
-        (!monitor_ || check_topic(monitor_->refresh())))
-      rd_kafka_consumer_close(handle_.get());
-    destroy_with_timeout(std::move(handle_), callbacks_);
+    // Leaving the group would commit the old offsets to a recreated topic.
+    if (monitor_ && !is_topic_checked_at_end_ && !check_topic(monitor_->refresh())) {
+      destroy_with_timeout(std::move(handle_), callbacks_);
+      return;
+    }
+    // Leaving the group waits for its coordinator.
+    if (!callbacks_->down_since() && !has_timed_out_) rd_kafka_consumer_close(handle_.get());
+    rd_kafka_destroy_flags(handle_.release(), RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
   }
 
   Answer<void> join(const Globals& globals) {
@@ -79,9 +84,9 @@ class GroupMember final : public RecordSource {
   }
 
   Answer<Event> next(Record& record, int wait_ms) override {
-    if (monitor_) CLI_TRY(check_topic(monitor_->maybe_refresh()));
     const RdMessage message(rd_kafka_consumer_poll(handle_.get(), wait_ms),
                             rd_kafka_message_destroy);
+    if (monitor_) CLI_TRY(monitor_topic(message.get(), wait_ms));
     if (message == nullptr || is_retried(*message)) {
       CLI_TRY(check_reachable(*callbacks_, options_.topic, timeout_));
       if (must_verify_topic_ && !has_assignment_) CLI_TRY(verify_topic());
@@ -127,6 +132,7 @@ class GroupMember final : public RecordSource {
 
   Answer<void> finish() override {
     if (monitor_) CLI_TRY(check_topic(monitor_->refresh()));
+    is_topic_checked_at_end_ = true;
     const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> queue(
         rd_kafka_queue_new(handle_.get()), rd_kafka_queue_destroy);
     constexpr const char* kAttempt = "commit the offsets of";
@@ -161,6 +167,15 @@ class GroupMember final : public RecordSource {
     must_verify_topic_ = !partitions;
     if (partitions || partitions.error().code != rd_kafka_err2name(kUnknownTopic)) return {};
     return check(kUnknownTopic, "read");
+  }
+
+  /// Fetching pauses when a topic is deleted, so the first record after a pause is checked at once.
+  Answer<void> monitor_topic(const rd_kafka_message_t* message, int wait_ms) {
+    const bool is_record = message != nullptr && message->err == RD_KAFKA_RESP_ERR_NO_ERROR;
+    const bool ends_pause = is_record && std::exchange(is_idle_, false);
+    if (message == nullptr && wait_ms > 0) is_idle_ = true;
+    return check_topic(
+        monitor_->maybe_refresh(ends_pause ? std::chrono::seconds(0) : kTopicMonitorInterval));
   }
 
   /// Returns false for a record at or after the limit, which must not be committed.
@@ -221,19 +236,17 @@ class GroupMember final : public RecordSource {
 
   [[nodiscard]] Answer<void> check_topic(TopicMonitor::State state) const {
     if (state == TopicMonitor::State::kUnchanged) return {};
-    Problem failure{ExitCode::kFailed, "UNKNOWN_TOPIC_OR_PARTITION", options_.topic,
-                    fmt::format("cannot read {} as group {}: the topic was deleted", options_.topic,
-                                options_.group),
-                    "millrace topic list shows the topics"};
-    if (state == TopicMonitor::State::kRecreated) {
-      // librdkafka's periodic commit can come between the recreation and the next lookup.
-      failure.message += " and recreated";
-      failure.hint = fmt::format(
-          "the group may have offsets of the old topic; millrace group seek {} {} --to start "
-          "resets them",
-          options_.group, options_.topic);
-    }
-    return problem(std::move(failure));
+    // librdkafka's periodic commit can come between a recreation and the next lookup.
+    return problem(
+        {ExitCode::kFailed, "UNKNOWN_TOPIC_OR_PARTITION", options_.topic,
+         fmt::format("cannot read {} as group {}: the topic was deleted{}", options_.topic,
+                     options_.group,
+                     state == TopicMonitor::State::kRecreated ? " and recreated" : ""),
+         fmt::format(
+             "the group may keep its old offsets and skip records of a new topic with this name; "
+             "when this member's session has expired (10 s by default), run millrace group seek {} "
+             "{} --to start",
+             options_.group, options_.topic)});
   }
 
   [[nodiscard]] Answer<void> check(rd_kafka_resp_err_t error, std::string_view attempt) const {
@@ -254,6 +267,8 @@ class GroupMember final : public RecordSource {
   std::map<std::int32_t, Position> assigned_;
   bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
   bool must_verify_topic_ = false;
+  bool is_idle_ = false;
+  bool is_topic_checked_at_end_ = false;
   bool has_paused_ = false;
   bool has_timed_out_ = false;
   const std::shared_ptr<CallbackState> callbacks_ = std::make_shared<CallbackState>();

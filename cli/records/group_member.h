@@ -18,8 +18,8 @@ struct MemberOptions {
 };
 
 /// Reads a topic as a member of a consumer group. It commits only what on_written() has confirmed:
-/// a record may be read twice, but is never skipped. With a `monitor`, the member fails when its
-/// topic is deleted.
+/// a record may be read twice, but is never skipped while the topic exists. With a `monitor`, the
+/// member fails when the topic is deleted.
 Answer<std::unique_ptr<RecordSource>> join_group(const Globals& globals, MemberOptions options,
                                                  std::optional<TopicMonitor> monitor = {});
 

@@ -1,5 +1,9 @@
 #include "cli/records/topic_monitor.h"
 
+#include <algorithm>
+#include <map>
+#include <utility>
+
 #include "cli/client/explain.h"
 
 namespace millrace::cli {
@@ -8,15 +12,51 @@ namespace {
 using kafka::KafkaError;
 using kafka::MetadataResponse;
 
-constexpr std::chrono::seconds kLookupInterval{1};
-/// A lookup blocks the caller, so it has a short timeout, and a slow one delays the next.
-constexpr std::chrono::seconds kLookupTimeout{2};
+constexpr std::chrono::seconds kMetadataTimeout{2};
 constexpr int kBackoffFactor = 4;
+constexpr std::size_t kMonitoredBrokersMax = 3;
 
 KafkaError topic_error(const MetadataResponse& metadata) {
   return metadata.topics.empty() ? KafkaError::kUnknownServerError
                                  : metadata.topics.front().error_code;
 }
+
+/// A lookup blocks the caller, so the next one waits for a multiple of its duration.
+TopicMonitor::Clock::time_point backoff_end_after(TopicMonitor::Clock::time_point began) {
+  const auto now = TopicMonitor::Clock::now();
+  return now + kBackoffFactor * (now - began);
+}
+
+/// Keeps a connection to each broker, and skips a broker during the backoff after its failure.
+class BrokerLookup {
+ public:
+  BrokerLookup(const Client& client, std::string topic)
+      : model_(client.with_timeout(kMetadataTimeout)), topic_(std::move(topic)) {}
+
+  Answer<MetadataResponse> operator()(const Endpoint& endpoint) {
+    if (!brokers_.contains(endpoint.text())) {
+      if (brokers_.size() == kMonitoredBrokersMax) brokers_.clear();
+      brokers_.emplace(endpoint.text(), Broker{model_.through(endpoint), {}});
+    }
+    Broker& broker = brokers_.at(endpoint.text());
+    const auto began = TopicMonitor::Clock::now();
+    if (began < broker.backoff_end) return problem(Problem{});
+    auto metadata = broker.client.metadata_of({topic_});
+    // A late response may still arrive on the old connection.
+    if (!metadata) broker = {model_.through(endpoint), backoff_end_after(began)};
+    return metadata;
+  }
+
+ private:
+  struct Broker {
+    Client client;
+    TopicMonitor::Clock::time_point backoff_end;
+  };
+
+  Client model_;
+  std::string topic_;
+  std::map<std::string, Broker> brokers_;
+};
 
 }  // namespace
 
@@ -24,50 +64,55 @@ Answer<TopicMonitor> TopicMonitor::create(Client& client, const std::string& top
   CLI_LET(metadata, client.metadata_of({topic}));
   if (const auto error = topic_error(metadata); error != KafkaError::kNone)
     return problem(refused_by_node(error, "", topic, "cannot use topic " + topic));
-  return TopicMonitor(client, topic, metadata);
+  return TopicMonitor(metadata, BrokerLookup(client, topic));
 }
 
-TopicMonitor::TopicMonitor(const Client& client, std::string topic,
-                           const MetadataResponse& metadata)
-    : client_(client.with_timeout(kLookupTimeout)),
-      topic_(std::move(topic)),
-      topic_id_(metadata.topics.front().topic_id),
-      next_lookup_(Clock::now() + kLookupInterval) {
+TopicMonitor::TopicMonitor(const MetadataResponse& metadata, Lookup lookup)
+    : lookup_(std::move(lookup)), topic_id_(metadata.topics.front().topic_id) {
   set_brokers(metadata);
 }
 
-TopicMonitor::State TopicMonitor::maybe_refresh() {
-  return Clock::now() < next_lookup_ ? state_ : refresh();
+TopicMonitor::State TopicMonitor::maybe_refresh(Clock::duration age_max) {
+  return Clock::now() < backoff_end_ + age_max ? state_ : refresh();
 }
 
 TopicMonitor::State TopicMonitor::refresh() {
   if (state_ != State::kUnchanged) return state_;
-  const auto began = Clock::now();
-  const auto metadata = client_.metadata_of({topic_});
-  const auto ended = Clock::now();
-  next_lookup_ = ended + kLookupInterval + kBackoffFactor * (ended - began);
-  if (!metadata) {
-    switch_broker();
-    return state_;
+  const auto brokers = brokers_;
+  bool is_confirming = false;
+  for (std::size_t i = 0; i < brokers.size(); ++i) {
+    const auto reported = look_up(brokers[(turn_ + i) % brokers.size()]);
+    if (!reported) continue;
+    state_ = *reported;
+    if (state_ == State::kUnchanged || std::exchange(is_confirming, true)) break;
   }
-  set_brokers(*metadata);
-  const auto error = topic_error(*metadata);
-  if (error == KafkaError::kUnknownTopicOrPartition) state_ = State::kDeleted;
-  if (error == KafkaError::kNone && metadata->topics.front().topic_id != topic_id_)
-    state_ = State::kRecreated;
+  ++turn_;
   return state_;
 }
 
-void TopicMonitor::set_brokers(const MetadataResponse& metadata) {
-  if (metadata.brokers.empty()) return;
-  brokers_.clear();
-  for (const auto& broker : metadata.brokers)
-    brokers_.push_back({broker.host, static_cast<std::uint16_t>(broker.port)});
+std::optional<TopicMonitor::State> TopicMonitor::look_up(const Endpoint& broker) {
+  const auto began = Clock::now();
+  const auto metadata = lookup_(broker);
+  backoff_end_ = metadata ? backoff_end_after(began) : Clock::now();
+  // A starting broker of Apache Kafka can respond without brokers and topics.
+  if (!metadata || metadata->brokers.empty()) return std::nullopt;
+  set_brokers(*metadata);
+  const auto error = topic_error(*metadata);
+  if (error == KafkaError::kUnknownTopicOrPartition) return State::kDeleted;
+  if (error != KafkaError::kNone) return State::kUnchanged;
+  // Apache Kafka has topic ids since 2.8.
+  const TopicId id = metadata->topics.front().topic_id;
+  const bool is_same = id == topic_id_ || id == TopicId() || topic_id_ == TopicId();
+  return is_same ? State::kUnchanged : State::kRecreated;
 }
 
-void TopicMonitor::switch_broker() {
-  if (brokers_.empty()) return;
-  client_ = client_.through(brokers_[next_broker_++ % brokers_.size()]);
+void TopicMonitor::set_brokers(const MetadataResponse& metadata) {
+  auto brokers = metadata.brokers;
+  std::ranges::sort(brokers, {}, [](const auto& each) { return each.node_id.value(); });
+  brokers.resize(std::min(brokers.size(), kMonitoredBrokersMax));
+  brokers_.clear();
+  for (const auto& broker : brokers)
+    brokers_.push_back({broker.host, static_cast<std::uint16_t>(broker.port)});
 }
 
 }  // namespace millrace::cli

@@ -3,6 +3,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,34 +13,36 @@
 namespace millrace::cli {
 
 /// Notices by a topic's id that the topic was deleted, or deleted and recreated. librdkafka knows a
-/// topic only by its name, and would continue at its old offsets in a new topic. One thread.
+/// topic only by its name, and would continue at its old offsets in a new topic. A broker's
+/// metadata can be stale, so the brokers take turns, and a second one has to confirm a change.
+/// One thread.
 class TopicMonitor {
  public:
   enum class State : std::uint8_t { kUnchanged, kDeleted, kRecreated };
+  using Clock = std::chrono::steady_clock;
+  /// Sends a Metadata request for the topic to one broker.
+  using Lookup = std::function<Answer<kafka::MetadataResponse>(const Endpoint&)>;
 
-  /// Looks up the topic's id with `client`. Later lookups use a connection of their own.
+  /// Looks up the topic's id with `client`. Later lookups use connections of their own.
   static Answer<TopicMonitor> create(Client& client, const std::string& topic);
+  /// Requires: `metadata` describes the topic.
+  TopicMonitor(const kafka::MetadataResponse& metadata, Lookup lookup);
 
-  /// Sends a Metadata request. A failed lookup changes nothing, and the next one goes to another
-  /// broker. kDeleted and kRecreated are final.
+  /// Skips brokers that do not respond. kDeleted and kRecreated are final.
   State refresh();
-  /// Calls refresh() if the last lookup is old enough.
-  State maybe_refresh();
+  /// Calls refresh() if the last one is older than `age_max`, plus a backoff if it was slow.
+  State maybe_refresh(Clock::duration age_max);
 
  private:
-  using Clock = std::chrono::steady_clock;
-
-  TopicMonitor(const Client& client, std::string topic, const kafka::MetadataResponse& metadata);
-
+  /// Returns nothing if the broker's response is missing or useless.
+  std::optional<State> look_up(const Endpoint& broker);
   void set_brokers(const kafka::MetadataResponse& metadata);
-  void switch_broker();
 
-  Client client_;
-  std::string topic_;
+  Lookup lookup_;
   TopicId topic_id_;
   std::vector<Endpoint> brokers_;
-  std::size_t next_broker_ = 0;
-  Clock::time_point next_lookup_;
+  std::size_t turn_ = 0;
+  Clock::time_point backoff_end_ = Clock::now();
   State state_ = State::kUnchanged;
 };
 

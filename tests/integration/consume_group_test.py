@@ -82,7 +82,7 @@ class TopicDeletionTest(harness.NodeTest):
 
     def test_a_deletion_ends_the_member(self):
         self.node.millrace("topic", "delete", self.name, "--yes")
-        self.assertRegex(self.wait_for_failure(), "unknown topic|the topic was deleted")
+        self.assertIn("the topic was deleted", self.wait_for_failure())
 
     def test_a_recreation_ends_the_member(self):
         self.recreate_topic_while_member_is_stopped()
