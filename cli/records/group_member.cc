@@ -53,7 +53,8 @@ class GroupMember final : public RecordSource {
   ~GroupMember() override {
     if (!handle_) return;
     // Leaving the group would commit the old offsets to a recreated topic.
-    if (monitor_ && !is_topic_checked_at_end_ && !check_topic(monitor_->refresh())) {
+    if (monitor_ && !is_topic_checked_at_end_ &&
+        monitor_->refresh() != TopicMonitor::State::kUnchanged) {
       destroy_with_timeout(std::move(handle_), callbacks_);
       return;
     }

@@ -14,8 +14,8 @@ namespace millrace::cli {
 
 /// Notices by a topic's id that the topic was deleted, or deleted and recreated. librdkafka knows a
 /// topic only by its name, and would continue at its old offsets in a new topic. A broker's
-/// metadata can be stale, so the brokers take turns, and a second one has to confirm a change.
-/// One thread.
+/// metadata can be stale, so the brokers take turns, and a change counts only if the next broker
+/// that responds confirms it, or no other responds. One thread.
 class TopicMonitor {
  public:
   enum class State : std::uint8_t { kUnchanged, kDeleted, kRecreated };

@@ -13,10 +13,10 @@ enum class BrokerView : std::uint8_t { kOldTopic, kNewTopic, kNoTopic, kNoId, kS
 using BrokerViews = std::array<BrokerView, 3>;
 
 /// A broker's port is its index in BrokerViews.
-Answer<kafka::MetadataResponse> metadata_in(BrokerView view) {
+Answer<kafka::MetadataResponse> metadata_in(BrokerView view, int brokers = 3) {
   if (view == BrokerView::kDown) return problem(Problem{});
   kafka::MetadataResponse metadata;
-  for (int index = 0; index < 3 && view != BrokerView::kStarting; ++index) {
+  for (int index = 0; index < brokers && view != BrokerView::kStarting; ++index) {
     auto& broker = metadata.brokers.emplace_back();
     broker.node_id = NodeId(index);
     broker.port = index;
@@ -60,6 +60,16 @@ TEST_CASE("a topic monitor reports a change that no second broker contradicts") 
     monitor.refresh();
     REQUIRE(monitor.refresh() == expected);
   }
+}
+
+TEST_CASE("a topic monitor uses only three brokers of a larger cluster") {
+  std::vector<int> ports;
+  TopicMonitor monitor(metadata_in(BrokerView::kOldTopic, 6).value(), [&](const Endpoint& broker) {
+    ports.push_back(broker.port);
+    return metadata_in(BrokerView::kOldTopic, 6);
+  });
+  for (int i = 0; i < 6; ++i) monitor.refresh();
+  REQUIRE(ports == std::vector{0, 1, 2, 0, 1, 2});
 }
 
 TEST_CASE("a topic monitor sends one request for a refresh, and none after a change") {
