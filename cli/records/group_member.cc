@@ -52,15 +52,17 @@ class GroupMember final : public RecordSource {
   GroupMember& operator=(const GroupMember&) = delete;
   ~GroupMember() override {
     if (!handle_) return;
-    // Leaving the group would commit the old offsets to a recreated topic.
-    if (monitor_ && !is_topic_checked_at_end_ &&
-        monitor_->refresh() != TopicMonitor::State::kUnchanged) {
+    const bool is_topic_deleted =
+        monitor_ && !has_finished_ &&
+        monitor_->refresh_by_majority() != TopicMonitor::State::kUnchanged;
+    // Leaving the group waits for its coordinator, and would commit to a recreated topic.
+    if (!is_topic_deleted && !callbacks_->down_since() && !has_timed_out_)
+      rd_kafka_consumer_close(handle_.get());
+    if (has_finished_) {
+      rd_kafka_destroy_flags(handle_.release(), RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
+    } else {
       destroy_with_timeout(std::move(handle_), callbacks_);
-      return;
     }
-    // Leaving the group waits for its coordinator.
-    if (!callbacks_->down_since() && !has_timed_out_) rd_kafka_consumer_close(handle_.get());
-    rd_kafka_destroy_flags(handle_.release(), RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE);
   }
 
   Answer<void> join(const Globals& globals) {
@@ -132,8 +134,7 @@ class GroupMember final : public RecordSource {
   }
 
   Answer<void> finish() override {
-    if (monitor_) CLI_TRY(check_topic(monitor_->refresh()));
-    is_topic_checked_at_end_ = true;
+    if (monitor_) CLI_TRY(check_topic(monitor_->refresh_by_majority()));
     const std::unique_ptr<rd_kafka_queue_t, decltype(&rd_kafka_queue_destroy)> queue(
         rd_kafka_queue_new(handle_.get()), rd_kafka_queue_destroy);
     constexpr const char* kAttempt = "commit the offsets of";
@@ -144,8 +145,10 @@ class GroupMember final : public RecordSource {
         rd_kafka_event_destroy);
     has_timed_out_ = result == nullptr;
     const auto error = result ? rd_kafka_event_error(result.get()) : RD_KAFKA_RESP_ERR__TIMED_OUT;
-    if (error == RD_KAFKA_RESP_ERR__NO_OFFSET) return {};  // nothing new was read
-    return check(error, kAttempt);
+    // NO_OFFSET means that nothing new was read.
+    if (error != RD_KAFKA_RESP_ERR__NO_OFFSET) CLI_TRY(check(error, kAttempt));
+    has_finished_ = true;
+    return {};
   }
 
  private:
@@ -269,7 +272,7 @@ class GroupMember final : public RecordSource {
   bool has_assignment_ = false;  // false during a rebalance; an assignment can be empty
   bool must_verify_topic_ = false;
   bool is_idle_ = false;
-  bool is_topic_checked_at_end_ = false;
+  bool has_finished_ = false;
   bool has_paused_ = false;
   bool has_timed_out_ = false;
   const std::shared_ptr<CallbackState> callbacks_ = std::make_shared<CallbackState>();

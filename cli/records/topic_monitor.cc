@@ -14,7 +14,9 @@ using kafka::MetadataResponse;
 
 constexpr std::chrono::seconds kMetadataTimeout{2};
 constexpr int kBackoffFactor = 4;
+constexpr int kBackoffFactorMax = 64;
 constexpr std::size_t kMonitoredBrokersMax = 3;
+constexpr std::size_t kAgreeingBrokers = 2;
 
 KafkaError topic_error(const MetadataResponse& metadata) {
   return metadata.topics.empty() ? KafkaError::kUnknownServerError
@@ -22,12 +24,14 @@ KafkaError topic_error(const MetadataResponse& metadata) {
 }
 
 /// A lookup blocks the caller, so the next one waits for a multiple of its duration.
-TopicMonitor::Clock::time_point backoff_end_after(TopicMonitor::Clock::time_point began) {
+TopicMonitor::Clock::time_point backoff_end_after(TopicMonitor::Clock::time_point began,
+                                                  int factor) {
   const auto now = TopicMonitor::Clock::now();
-  return now + kBackoffFactor * (now - began);
+  return now + factor * (now - began);
 }
 
-/// Keeps a connection to each broker, and skips a broker during the backoff after its failure.
+/// Keeps a connection to each broker, and skips a broker during a backoff that doubles with each
+/// failure.
 class BrokerLookup {
  public:
   BrokerLookup(const Client& client, std::string topic)
@@ -36,21 +40,27 @@ class BrokerLookup {
   Answer<MetadataResponse> operator()(const Endpoint& endpoint) {
     if (!brokers_.contains(endpoint.text())) {
       if (brokers_.size() == kMonitoredBrokersMax) brokers_.clear();
-      brokers_.emplace(endpoint.text(), Broker{model_.through(endpoint), {}});
+      brokers_.emplace(endpoint.text(), Broker{model_.through(endpoint)});
     }
     Broker& broker = brokers_.at(endpoint.text());
     const auto began = TopicMonitor::Clock::now();
     if (began < broker.backoff_end) return problem(Problem{});
     auto metadata = broker.client.metadata_of({topic_});
-    // A late response may still arrive on the old connection.
-    if (!metadata) broker = {model_.through(endpoint), backoff_end_after(began)};
+    if (metadata) {
+      broker.backoff_factor = kBackoffFactor;
+    } else {
+      broker.client = model_.through(endpoint);  // a late response may arrive on the old connection
+      broker.backoff_end = backoff_end_after(began, broker.backoff_factor);
+      broker.backoff_factor = std::min(2 * broker.backoff_factor, kBackoffFactorMax);
+    }
     return metadata;
   }
 
  private:
   struct Broker {
     Client client;
-    TopicMonitor::Clock::time_point backoff_end;
+    TopicMonitor::Clock::time_point backoff_end{};
+    int backoff_factor = kBackoffFactor;
   };
 
   Client model_;
@@ -79,21 +89,34 @@ TopicMonitor::State TopicMonitor::maybe_refresh(Clock::duration age_max) {
 TopicMonitor::State TopicMonitor::refresh() {
   if (state_ != State::kUnchanged) return state_;
   const auto brokers = brokers_;
-  bool is_confirming = false;
-  for (std::size_t i = 0; i < brokers.size(); ++i) {
+  std::size_t changes = 0;
+  for (std::size_t i = 0; i < brokers.size() && state_ == State::kUnchanged; ++i) {
     const auto reported = look_up(brokers[(turn_ + i) % brokers.size()]);
-    if (!reported) continue;
-    state_ = *reported;
-    if (state_ == State::kUnchanged || std::exchange(is_confirming, true)) break;
+    if (reported == State::kUnchanged) break;
+    if (reported && ++changes == std::min(kAgreeingBrokers, brokers.size())) state_ = *reported;
   }
   ++turn_;
+  return state_;
+}
+
+TopicMonitor::State TopicMonitor::refresh_by_majority() {
+  if (state_ != State::kUnchanged) return state_;
+  std::size_t unchanged = 0;
+  std::vector<State> changes;
+  for (const auto& broker : std::vector(brokers_)) {
+    const auto reported = look_up(broker);
+    if (!reported) continue;
+    if (reported != State::kUnchanged) changes.push_back(*reported);
+    if (reported == State::kUnchanged && ++unchanged == kAgreeingBrokers) break;
+  }
+  if (changes.size() > unchanged) state_ = changes.back();
   return state_;
 }
 
 std::optional<TopicMonitor::State> TopicMonitor::look_up(const Endpoint& broker) {
   const auto began = Clock::now();
   const auto metadata = lookup_(broker);
-  backoff_end_ = metadata ? backoff_end_after(began) : Clock::now();
+  backoff_end_ = metadata ? backoff_end_after(began, kBackoffFactor) : Clock::now();
   // A starting broker of Apache Kafka can respond without brokers and topics.
   if (!metadata || metadata->brokers.empty()) return std::nullopt;
   set_brokers(*metadata);

@@ -14,8 +14,8 @@ namespace millrace::cli {
 
 /// Notices by a topic's id that the topic was deleted, or deleted and recreated. librdkafka knows a
 /// topic only by its name, and would continue at its old offsets in a new topic. A broker's
-/// metadata can be stale, so the brokers take turns, and a change counts only if the next broker
-/// that responds confirms it, or no other responds. One thread.
+/// metadata can be stale, so the brokers take turns, and a second one has to confirm a change.
+/// One thread.
 class TopicMonitor {
  public:
   enum class State : std::uint8_t { kUnchanged, kDeleted, kRecreated };
@@ -30,7 +30,9 @@ class TopicMonitor {
 
   /// Skips brokers that do not respond. kDeleted and kRecreated are final.
   State refresh();
-  /// Calls refresh() if the last one is older than `age_max`, plus a backoff if it was slow.
+  /// For the last check, which gets no later turn: the majority of the responses decides.
+  State refresh_by_majority();
+  /// Calls refresh() if the last one is older than `age_max`, plus a backoff after a slow response.
   State maybe_refresh(Clock::duration age_max);
 
  private:

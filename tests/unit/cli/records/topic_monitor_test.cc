@@ -38,7 +38,7 @@ TopicMonitor monitor_of(const BrokerViews& views, int& requests) {
 
 }  // namespace
 
-TEST_CASE("a topic monitor reports a change that no second broker contradicts") {
+TEST_CASE("a topic monitor reports a change that a second broker confirms") {
   using enum BrokerView;
   const std::vector<std::pair<BrokerViews, TopicState>> cases = {
       {{kOldTopic, kOldTopic, kOldTopic}, TopicState::kUnchanged},
@@ -47,7 +47,8 @@ TEST_CASE("a topic monitor reports a change that no second broker contradicts") 
       {{kOldTopic, kNewTopic, kNewTopic}, TopicState::kRecreated},
       {{kNoTopic, kOldTopic, kOldTopic}, TopicState::kUnchanged},
       {{kNoTopic, kDown, kOldTopic}, TopicState::kUnchanged},
-      {{kDown, kDown, kNewTopic}, TopicState::kRecreated},
+      {{kDown, kNewTopic, kNewTopic}, TopicState::kRecreated},
+      {{kDown, kDown, kNoTopic}, TopicState::kUnchanged},
       {{kDown, kDown, kDown}, TopicState::kUnchanged},
       {{kStarting, kStarting, kStarting}, TopicState::kUnchanged},
       {{kNoId, kNoId, kNoId}, TopicState::kUnchanged},
@@ -59,6 +60,22 @@ TEST_CASE("a topic monitor reports a change that no second broker contradicts") 
     monitor.refresh();
     monitor.refresh();
     REQUIRE(monitor.refresh() == expected);
+  }
+}
+
+TEST_CASE("a topic monitor's last check follows the majority of the responses") {
+  using enum BrokerView;
+  const std::vector<std::pair<BrokerViews, TopicState>> cases = {
+      {{kOldTopic, kNewTopic, kNewTopic}, TopicState::kRecreated},
+      {{kNoTopic, kOldTopic, kOldTopic}, TopicState::kUnchanged},
+      {{kNoTopic, kOldTopic, kDown}, TopicState::kUnchanged},
+      {{kDown, kDown, kNewTopic}, TopicState::kRecreated},
+      {{kDown, kDown, kDown}, TopicState::kUnchanged},
+  };
+  for (const auto& [views, expected] : cases) {
+    CAPTURE(views);
+    int requests = 0;
+    REQUIRE(monitor_of(views, requests).refresh_by_majority() == expected);
   }
 }
 
