@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""A data directory that a released version wrote opens without loss: tests/golden/release/README.md.
+"""A data directory and a bucket that a released version wrote open without loss: tests/golden/release/README.md.
 
-With MILLRACE_RECORD=NAME the programs in MILLRACE_BIN write such a directory instead.
+With MILLRACE_RECORD=NAME the programs in MILLRACE_BIN write both instead.
 """
 
 import json
@@ -16,7 +16,8 @@ import urllib.request
 
 import confluent_kafka
 import harness
-from harness import mirrors
+from harness import mirrors, s3_server, tiers
+from harness.compression import stored_codecs
 
 GOLDEN = harness.ROOT / "tests" / "golden" / "release"
 MADE_AT_EACH_START = {".lock", ".reserve"}
@@ -93,6 +94,29 @@ def use_version_4(node: harness.Node) -> None:
         source.kill()
 
 
+def use_version_5(node: harness.Node) -> None:
+    """Topics in the bucket, a backup of a deleted topic, a topic that the leader compresses, and a subnet map."""
+    node.millrace("config", "set", "millrace.client.racks=10.0.0.0/24=a")
+    node.create_topic("compressed", 1, retention_ms="-1", compression_type="zstd")
+    node.create_topic("tiered", 2, retention_ms="-1", **tiers.TOPIC)
+    node.create_topic("table", 1, cleanup_policy="compact", remote_storage_enable="true")
+    node.create_topic("deleted", 1, retention_ms="-1", **tiers.TOPIC)
+    for topic, partitions in (("compressed", 1), ("tiered", 2), ("table", 1), ("deleted", 1)):
+        write(node, topic, partitions, range(10))
+    assert stored_codecs(node, "compressed") == {"zstd"}
+    node.millrace("group", "seek", "auditors", "deleted", "--to", "4")
+    node.millrace("backup", "now")
+    node.millrace("topic", "delete", "deleted", "--yes")
+
+
+def serve_bucket(node: harness.Node) -> s3_server.S3Server:
+    """Gives the node the bucket whose objects are beside its data directory. The caller enters the server's context."""
+    server = s3_server.S3Server(node.directory / "bucket")
+    node.settings.update(s3_server.node_settings(server.url))
+    node.environment.update(server.new_key().environment())
+    return server
+
+
 def items(node, *arguments):
     return json.loads(node.millrace(*arguments, "-o", "json").stdout)["items"]
 
@@ -143,31 +167,40 @@ def record(name, directory):
     """Leaves what a killed process leaves, with records in segments and in the journal."""
     node = harness.Node(directory, SETTINGS)
     mirrors.allow_mirrors([node], node.directory)
-    try:
-        node.start()
-        for topic, (partitions, configs) in TOPICS.items():
-            node.create_topic(topic, partitions, **configs)
-            write(node, topic, partitions, range(60), "zstd")
-        write_transactions(node)
-        use_version_4(node)
-        node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
-        node.millrace("group", "seek", "tools", "segments", "--to", "10")
-        restart(node)  # retention and compaction wait until records have left the journal
-        harness.wait_until(lambda: logs(node)["trimmed-0"][0] > 0 and logs(node)["recreated-0"][0] > 0, "retention", 120)
-        harness.wait_until(lambda: items(node, "topic", "describe", "compacted")[0]["partitions"][0]["compacted_end"] > 0, "compaction")
-        restart(node)
-        write(node, "segments", 2, range(60, 66), "lz4")
-        write(node, "compacted", 1, range(60, 65))
-        member = join_and_commit(node, "readers", "segments")
-        harness.run(["env", f"PYTHONPATH={harness.require_client('python')}", "/usr/bin/python3", "-c", JOIN_BY_HEARTBEAT, node.address])
-        recreate(node, "recreated")
-        assert member.assignment(), "the group has no member any more"
-        expected = contents(node)
-    finally:
-        node.kill()
+    with serve_bucket(node) as bucket:
+        try:
+            expected, _member = fill(node.start())
+        finally:
+            node.kill()
     with tarfile.open(GOLDEN / f"{name}.tar.xz", "x:xz") as archive:
         archive.add(node.data, "data", filter=lambda each: None if os.path.basename(each.name) in MADE_AT_EACH_START else each)
+        archive.add(bucket.folder, "bucket")
     (GOLDEN / f"{name}.json").write_text(json.dumps(expected, indent=1) + "\n")
+
+
+def fill(node):
+    """Returns what the node holds, and a member of a group, which leaves the group when the caller drops it."""
+    for topic, (partitions, configs) in TOPICS.items():
+        node.create_topic(topic, partitions, **configs)
+        write(node, topic, partitions, range(60), "zstd")
+    write_transactions(node)
+    use_version_4(node)
+    use_version_5(node)
+    node.millrace("user", "create", "ann", "--password-file", "-", stdin="pencil")
+    node.millrace("group", "seek", "tools", "segments", "--to", "10")
+    restart(node)  # retention and compaction wait until records have left the journal
+    harness.wait_until(lambda: logs(node)["trimmed-0"][0] > 0 and logs(node)["recreated-0"][0] > 0, "retention", 120)
+    harness.wait_until(lambda: items(node, "topic", "describe", "compacted")[0]["partitions"][0]["compacted_end"] > 0, "compaction")
+    tiers.wait_until_only_uploaded([node], "tiered")
+    restart(node)
+    write(node, "segments", 2, range(60, 66), "lz4")
+    write(node, "compacted", 1, range(60, 65))
+    node.millrace("backup", "now")
+    member = join_and_commit(node, "readers", "segments")
+    harness.run(["env", f"PYTHONPATH={harness.require_client('python')}", "/usr/bin/python3", "-c", JOIN_BY_HEARTBEAT, node.address])
+    recreate(node, "recreated")
+    assert member.assignment(), "the group has no member any more"
+    return contents(node), member
 
 
 def restart(node):
@@ -223,6 +256,9 @@ class ReleaseDirectoryTest(unittest.TestCase):
         # On today's date the transactional ids would expire: transactional.id.expiration.ms cannot reach 25 days.
         node.environment.update(clock_environment(restart_seconds))
         self.addCleanup(lambda: node.process.poll() is None and node.kill())
+        has_bucket = (node.directory / "bucket").is_dir()
+        if has_bucket:
+            self.enterContext(serve_bucket(node)).clock_offset_seconds = restart_seconds - time.time()
         node.start()
         self.assertEqual(logs(node), expected["logs"])  # first: a reader would wait for lost records
         self.assertEqual(contents(node), expected)
@@ -232,7 +268,15 @@ class ReleaseDirectoryTest(unittest.TestCase):
         self.assertEqual(node.stop(), 0, node.log_tail())
         node.start()
         self.check_additions(contents(node), expected)
+        if has_bucket:
+            self.check_backups(node)
         self.assertEqual(node.stop(), 0, node.log_tail())
+
+    def check_backups(self, node):
+        node.millrace("backup", "verify", "--records")
+        node.millrace("topic", "restore", "deleted")
+        self.assertEqual(node.millrace("consume", "deleted", "--exit-at-end").stdout.splitlines(), [f"deleted {number}" for number in range(10)])
+        self.assertEqual(committed(node)["auditors"], {"deleted-0": 4})
 
     def check_additions(self, after, expected):
         """One record in each partition, by a new producer, and a new group."""
