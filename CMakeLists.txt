@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.25)
-project(millrace VERSION 0.4.0 LANGUAGES C CXX)
+project(millrace VERSION 0.5.0 LANGUAGES C CXX)
 # The oldest release that opens a data directory of these programs, until millrace.version is raised.
-set(MILLRACE_ROLLBACK_VERSION 0.3.0)
+set(MILLRACE_ROLLBACK_VERSION 0.4.0)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(Toolchain)

@@ -14,7 +14,7 @@ namespace millrace::controller {
 
 /// The newest millrace.version that this program reads. What it writes carries the lowest version
 /// that knows all of it, so that older nodes stop only at what they cannot know.
-inline constexpr std::uint32_t kMetadataVersion = 5;
+inline constexpr std::uint32_t kMetadataVersion = 6;
 static_assert(kOwnVersions.max == kMetadataVersion);
 /// From here on partitions have several replicas, and their leaders alter the ISR.
 inline constexpr std::int16_t kReplicationVersion = 2;

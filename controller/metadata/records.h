@@ -39,7 +39,7 @@ struct VersionRange {
 };
 
 /// What this program can take part in.
-inline constexpr VersionRange kOwnVersions{1, 5};
+inline constexpr VersionRange kOwnVersions{1, 6};
 
 /// The state of one partition that all agree on. As many replicas as people use need no memory
 /// beside it.

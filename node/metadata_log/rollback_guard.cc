@@ -14,7 +14,7 @@ struct FirstRelease {
 };
 
 /// The first release of each level that rollback_version() does not support, newest first.
-constexpr std::array kFirstReleases{FirstRelease{5, "0.4.0"}};
+constexpr std::array kFirstReleases{FirstRelease{6, "0.5.0"}};
 static_assert(kFirstReleases.front().level == controller::kMetadataVersion);
 
 }  // namespace

@@ -145,8 +145,8 @@ TEST_CASE("bytes that are no command are refused, never trusted") {
 }
 
 TEST_CASE("what this release does not know is refused") {
-  // Version 6; field 99 in the request, in its body, in an endpoint of a result's quorum.
-  REQUIRE_ERROR(decode_request(as_bytes(std::string_view("\x08\x06\x92\x01\x00", 5))),
+  // Version 7; field 99 in the request, in its body, in an endpoint of a result's quorum.
+  REQUIRE_ERROR(decode_request(as_bytes(std::string_view("\x08\x07\x92\x01\x00", 5))),
                 ErrorCode::kUnsupportedVersion);
   REQUIRE_OK(decode_request(as_bytes(std::string_view("\x08\x01\xc2\x02\x00", 5))));
   REQUIRE_ERROR(decode_request(as_bytes(std::string_view("\x08\x01\xc2\x02\x00\x98\x06\x01", 8))),

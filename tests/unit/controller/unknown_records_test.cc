@@ -30,7 +30,7 @@ std::string leadership(std::string_view rest) {
 }  // namespace
 
 TEST_CASE("a newer version is refused") {
-  REQUIRE(refusal("\x08\x06").find("version 6") != std::string::npos);
+  REQUIRE(refusal("\x08\x07").find("version 7") != std::string::npos);
   REQUIRE_OK(decode(as_bytes("\x08\x01")));
   // One that this program knows, above what the cluster has agreed on.
   REQUIRE_ERROR(decode(as_bytes("\x08\x01"), 0), ErrorCode::kUnsupportedVersion);

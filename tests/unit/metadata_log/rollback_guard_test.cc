@@ -17,18 +17,18 @@ raft::Save first_entry(const controller::MetadataTransaction& records) {
   return {1, std::nullopt, std::nullopt, {{Offset(0), raft::Term(1), command}}};
 }
 
-/// The disk of a voter that release 0.3.0 can open.
+/// The disk of a voter that release 0.4.0 can open.
 struct StampedDisk : QuorumDisk {
   explicit StampedDisk(std::uint64_t seed = 1) : QuorumDisk(seed) {
     run(1, 0);
     write_old_stamp();
   }
   void write_old_stamp() {
-    REQUIRE_OK(storage::replace_whole_file(files, "/d/program-version", as_bytes("0.3.0\n")));
+    REQUIRE_OK(storage::replace_whole_file(files, "/d/program-version", as_bytes("0.4.0\n")));
   }
   bool allows_rollback() {
-    REQUIRE_OK(storage::check_version_stamp(files, "/d", "0.4.0"));
-    return storage::check_version_stamp(files, "/d", "0.3.0").has_value();
+    REQUIRE_OK(storage::check_version_stamp(files, "/d", "0.5.0"));
+    return storage::check_version_stamp(files, "/d", "0.4.0").has_value();
   }
 };
 
@@ -49,28 +49,28 @@ bool save_level(QuorumStore& store, std::int16_t level, bool as_snapshot) {
   return store.save(first_entry(level_record(level)), QuorumDisk::kNow).has_value();
 }
 
-TEST_CASE("rollback is possible until the metadata log gets millrace.version 5") {
+TEST_CASE("rollback is possible until the metadata log gets millrace.version 6") {
   const bool as_snapshot = GENERATE(false, true);
-  const std::int16_t level = GENERATE(std::int16_t{4}, std::int16_t{5});
+  const std::int16_t level = GENERATE(std::int16_t{5}, std::int16_t{6});
   StampedDisk disk;
   REQUIRE(save_level(*disk.open(), level, as_snapshot));
-  REQUIRE(disk.allows_rollback() == (level == 4));
+  REQUIRE(disk.allows_rollback() == (level == 5));
 
   disk.write_old_stamp();  // as if the older program had stored the level
   disk.open();
-  REQUIRE(disk.allows_rollback() == (level == 4));
+  REQUIRE(disk.allows_rollback() == (level == 5));
 }
 
 TEST_CASE("rollback stays possible after an entry that only mentions millrace.version") {
   StampedDisk disk;
   const controller::MetadataTransaction records{
-      controller::ConfigRecord{std::nullopt, "millrace.version", "5"},
-      controller::FeatureRecord{"share.version", 5}};
+      controller::ConfigRecord{std::nullopt, "millrace.version", "6"},
+      controller::FeatureRecord{"share.version", 6}};
   REQUIRE_OK(disk.open()->save(first_entry(records), QuorumDisk::kNow));
   REQUIRE(disk.allows_rollback());
 }
 
-TEST_CASE("rollback is refused after any crash that leaves millrace.version 5 on the disk") {
+TEST_CASE("rollback is refused after any crash that leaves millrace.version 6 on the disk") {
   const bool as_snapshot = GENERATE(false, true);
   const bool loses_power = GENERATE(false, true);
   bool is_saved = false;
@@ -79,7 +79,7 @@ TEST_CASE("rollback is refused after any crash that leaves millrace.version 5 on
     StampedDisk disk(call + 1);
     auto store = disk.open();
     disk.files.stop_at_call(call);
-    is_saved = save_level(*store, 5, as_snapshot);
+    is_saved = save_level(*store, 6, as_snapshot);
     store.reset();
     loses_power ? disk.files.power_cut() : disk.files.end_process();
     disk.files.stop_failing();

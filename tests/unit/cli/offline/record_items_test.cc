@@ -42,7 +42,7 @@ TEST_CASE("every kind of record is shown with all that it says") {
       {broker, R"({"type":"broker","node_id":1,"rack":"az-a",)"
                R"("endpoints":[{"listener":"PLAINTEXT","host":"h","port":9092}],)"
                R"("incarnation":"BQAAAAAAAAAAAAAAAAAAAA","directory_id":"BwAAAAAAAAAAAAAAAAAAAA",)"
-               R"("peer":null,"versions":{"min":1,"max":5}})"},
+               R"("peer":null,"versions":{"min":1,"max":6}})"},
       {FeatureRecord{"millrace.version", 1},
        R"({"type":"feature","name":"millrace.version","level":1})"},
       {RemoveBrokerRecord{NodeId(3)}, R"({"type":"remove_broker","node_id":3})"},

@@ -213,7 +213,7 @@ TEST_CASE("a cluster is formed with the version that its log needs") {
   Controller controller(MetadataImage::empty(), Settings(), Random(1));
   controller.become_active({});
   controller.step(1, {FormCluster{kCluster}}, {});
-  REQUIRE(controller.speculative()->features().at("millrace.version") == 5);
+  REQUIRE(controller.speculative()->features().at("millrace.version") == kOwnVersions.max);
   const auto again = controller.step(2, {UpdateFeatures{{{"millrace.version", 2}}}}, {});
   REQUIRE(!again.append.has_value());
 }
