@@ -84,7 +84,28 @@ install_packages() {
   apt_install "${missing[@]}"
 }
 
-apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends "$@" >/dev/null; }
+# A new cloud machine often installs its updates in its first minutes.
+apt_lock_minutes_max=30
+
+# apt_get ARGUMENT...: waits while another program holds one of apt's locks. apt's own option for that, DPkg::Lock::Timeout,
+# covers neither the lock of the package lists nor that of the downloads.
+apt_get() {
+  local errors status reported='' end=$((SECONDS + apt_lock_minutes_max * 60))
+  local locked='Could not get lock ([^ ]+)(\. It is held by ([^'$'\n'']+)| - open \(11:)'
+  while :; do
+    status=0
+    errors=$(as_root env LC_ALL=C.UTF-8 LANGUAGE= DEBIAN_FRONTEND=noninteractive apt-get -qq -y --no-install-recommends "$@" 2>&1 >/dev/null) ||
+      status=$?
+    [[ $status -ne 0 && $errors =~ $locked ]] || break
+    local holder="${BASH_REMATCH[3]:-another program} holds apt's lock ${BASH_REMATCH[1]}"
+    [ "$SECONDS" -lt "$end" ] || fail "after $apt_lock_minutes_max minutes, $holder; run ./dev again when that program has ended"
+    [ -n "$reported" ] || say "$holder; waiting for up to $apt_lock_minutes_max minutes"
+    reported=yes
+    sleep 2
+  done
+  [ -z "$errors" ] || printf '%s\n' "$errors" >&2
+  return "$status"
+}
 
 apt_update() { apt_get update || fail "apt-get update failed; is the machine online, and /etc/apt/sources.list right?"; }
 
