@@ -17,9 +17,35 @@ jobs:
         with:
           fetch-depth: 0 # lint and the release tests compare with released commits
           persist-credentials: false
+      # The first push of a branch has no earlier commit, and after a forced push the clone lacks it. The default applies then.
+      - name: Choose the changes to check
+        env:
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        run: |
+          if git merge-base "$BASE" HEAD; then echo "MILLRACE_CHANGES_SINCE=$BASE" >>"$GITHUB_ENV"; fi
+      # ccache's objects, the sources that have passed lint, and the Kafka clients. All are found by their content, so the
+      # newest cache is safe for any commit. A saved cache cannot be changed, so each run has a key of its own.
+      - uses: actions/cache/restore@v4
+        id: caches
+        with:
+          path: ${{ runner.temp }}/caches
+          key: caches-debian12-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: caches-debian12-
       # Process tests need namespaces, loop devices and FUSE, and an init process that reaps stopped nodes.
       # The copy belongs to root, as git requires.
       - name: .ci/run
+        timeout-minutes: 110
         run: >-
-          docker run --rm --init --privileged --volume /dev:/dev --volume /tmp --volume "$PWD:/checkout:ro" debian:12
+          docker run --rm --init --privileged --volume /dev:/dev --volume /tmp --volume "$PWD:/checkout:ro"
+          --volume "$RUNNER_TEMP/caches/ccache:/root/.cache/ccache" --volume "$RUNNER_TEMP/caches/millrace:/root/.cache/millrace"
+          --env CCACHE_MAXSIZE=1G --env MILLRACE_CHANGES_SINCE debian:12
           sh -c 'cp -r /checkout /millrace && /millrace/.ci/run'
+      # A failed run saves its caches too: the run with the fix needs the same objects.
+      - name: Make the caches readable
+        if: ${{ !cancelled() }}
+        run: sudo chown -R "$USER" "$RUNNER_TEMP/caches"
+      - uses: actions/cache/save@v4
+        if: ${{ !cancelled() }}
+        with:
+          path: ${{ runner.temp }}/caches
+          key: ${{ steps.caches.outputs.cache-primary-key }}

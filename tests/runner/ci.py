@@ -10,7 +10,7 @@ from runner.ctest import Test
 from runner.report import Report
 
 sys.path.insert(0, str(commands.ROOT / "tests" / "support"))
-import releases  # noqa: E402  (the path above makes it importable)
+import changes  # noqa: E402  (the path above makes it importable)
 
 # Process tests wait most of the time. A busy one takes two slots (LOAD in cmake/Tests.cmake). With more slots they
 # starve each other on slow cores, and gain nothing: background stages use the time that they leave.
@@ -43,7 +43,7 @@ def lint(report: Report, *options: str, background: bool = False) -> bool:
 
 
 def has_threaded_code_changed() -> bool:
-    changed = releases.unreleased_files(commands.ROOT)
+    changed = changes.recent_files(commands.ROOT)
     return changed is None or any(name.startswith(THREADED_PATHS) for name in changed)
 
 
@@ -70,7 +70,7 @@ def remaining_suite(tests: list[Test], report: Report) -> Suite:
     """Everything that CI runs after the basic suite."""
     needs_tsan = has_threaded_code_changed()
     if not needs_tsan:
-        report.skip("TSan", "no code with threads has changed since the last release; ./dev soak units runs it")
+        report.skip("TSan", f"no code with threads has changed {changes.describe_recent()}; ./dev soak units runs it")
     return Suite(release=[test for test in tests if not is_basic(test) and not test.has("core")],
                  asan=[test for test in tests if test.has("core")],
                  tsan=[test for test in tests if needs_tsan and test.has("threads")], has_lint=True)

@@ -67,7 +67,7 @@ class SuiteRunTest(ReportTest):
              named("fuzzer", "core"), named("new_feature", "process", "quick")]
 
     def run_rest(self, changed, broken=None):
-        with mock.patch.object(ci.releases, "unreleased_files", return_value=changed):
+        with mock.patch.object(ci.changes, "recent_files", return_value=changed):
             return self.run_suite(ci.remaining_suite(self.TESTS, self.report), broken)
 
     def run_suite(self, suite, broken=None):

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 """clang-tidy, ruff and mypy over the files that are new since BASE. ./dev lint runs it.
 
-ruff and mypy check all new files. clang-tidy checks those that have changed since the last release. A C++ file that
-passed on this machine is not checked again until it, a header of ours that it includes, or the checks change.
+ruff and mypy check all new files. clang-tidy checks those that have changed recently (tests/support/changes.py). A C++ file
+that passed on this machine is not checked again until it, a header of ours that it includes, or the checks change.
 """
 
 import argparse
@@ -22,8 +22,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tests" / "support"))
-import join_tests  # noqa: E402  (the path above makes it importable)
-import releases  # noqa: E402
+import changes  # noqa: E402  (the path above makes them importable)
+import join_tests  # noqa: E402
 
 BASE = "c4d48fc1609f67d0af04ae3c2c96da68f58caf10"
 BUILD = ROOT / "build" / "lint"
@@ -43,14 +43,14 @@ def output_of(command, root):
     return subprocess.run(command, cwd=root, stdin=subprocess.DEVNULL, capture_output=True, text=True)
 
 
-def new_files(root, base=BASE):
+def new_files(root, base):
     """The files that `base` does not have; None when this clone does not know `base`."""
-    return releases.files_changed_since(root, base, "--diff-filter=A")
+    return changes.files_changed_since(root, base, "--diff-filter=A")
 
 
 def changed_among(files: list[str], root: pathlib.Path) -> list[str]:
-    """Those of `files` that have changed since the last release; all of them if the checks have changed."""
-    changed = releases.unreleased_files(root)
+    """Those of `files` that have changed recently; all of them if the checks have changed."""
+    changed = changes.recent_files(root)
     if changed is None or any(pathlib.PurePath(name).name == ".clang-tidy" for name in changed):
         return files
     return sorted(set(files) & set(changed))
@@ -233,12 +233,14 @@ def main():
         sys.exit(f"lint: there is no file {missing[0]}; name files from the top of the repository")
     if os.environ.get("MILLRACE_OPTIONS_ONLY"):  # ./dev checks the options before it installs packages
         return 0
-    files = options.all or new_files(ROOT)
+    files = options.all or new_files(ROOT, BASE)
     if files is None:
         print(f"skipped: clang-tidy, ruff and mypy: this clone lacks commit {BASE[:7]}, which tells the new files from the old; "
               "git fetch --unshallow brings it")
         return 1 if os.environ.get("CI") == "true" else 0
     cpp_files = [name for name in (changed_among(files, ROOT) if options.all is None else files) if name.endswith((".cc", ".h"))]
+    if options.all is None:
+        print(f"lint: clang-tidy looks at the changes {changes.describe_recent()}", flush=True)
     passed = all([clang_tidy(cpp_files, files), check_python(files)])
     print(f"lint: {len(cpp_files)} C++ and {sum(name.endswith('.py') for name in files)} Python files "
           f"{'pass' if passed else 'do not all pass'}")

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Which files ./dev lint treats as new and as changed, and what it does in a clone that lacks the history."""
 
+import os
 import pathlib
 import subprocess
 import tempfile
@@ -8,16 +9,25 @@ import unittest
 from unittest import mock
 
 import new_files
-from new_files import releases
+from new_files import changes
 
 
 class RepositoryTest(unittest.TestCase):
+    hours = 0
+
     def setUp(self):
         directory = tempfile.TemporaryDirectory()
         self.addCleanup(directory.cleanup)
         self.root = pathlib.Path(directory.name)
-        self.git("init", "-q")
+        self.enterContext(mock.patch.dict(os.environ, {changes.BASE_VARIABLE: ""}))
+        self.git("init", "-q", "--initial-branch=main")
+        self.pass_hours(0)
         self.base = self.commit("old.cc", "old.py")
+
+    def pass_hours(self, hours):
+        """Sets the time of the following commits. All of them are years older than the test's run."""
+        self.hours += hours
+        os.environ["GIT_COMMITTER_DATE"] = f"{1_500_000_000 + int(self.hours * 3600)} +0000"
 
     def git(self, *arguments):
         who = ["-c", "user.name=test", "-c", "user.email=test@localhost", "-c", "commit.gpgsign=false"]
@@ -98,35 +108,64 @@ class PassedFilesTest(RepositoryTest):
 class ChangedFilesTest(RepositoryTest):
     def setUp(self):
         super().setUp()
-        (self.root / releases.RELEASES_FILE).parent.mkdir(parents=True)
-        self.release(self.commit("released.cc", "edited.cc"))
-
-    def release(self, commit):
-        with open(self.root / releases.RELEASES_FILE, "a") as file:
-            file.write(f"1.0.0 {commit} 1\n")
+        self.earlier = self.commit("earlier.cc", "edited.cc")
+        self.pass_hours(24)
 
     def checked(self):
         changed = new_files.changed_among(new_files.new_files(self.root, self.base), self.root)
         return [name for name in changed if name.endswith((".cc", ".h"))]
 
-    def test_new_files_are_checked_if_committed_edited_or_untracked_since_the_release(self):
+    def test_new_files_are_checked_if_committed_edited_or_untracked(self):
         self.commit("committed.cc")
         for name in ("old.cc", "edited.cc", "nicht geprüft.h"):
             (self.root / name).write_text("edited\n")
         self.assertEqual(self.checked(), ["committed.cc", "edited.cc", "nicht geprüft.h"])
 
-    def test_the_last_release_counts(self):
-        self.release(self.commit("first.cc"))
-        self.commit("second.cc")
-        self.assertEqual(self.checked(), ["second.cc"])
+    def test_the_twelve_hours_before_the_newest_commit_count(self):
+        for name, hours in (("outside.cc", 0.2), ("inside.cc", 11.9), ("newest.cc", 0)):
+            self.commit(name)
+            self.pass_hours(hours)
+        self.assertEqual(self.checked(), ["inside.cc", "newest.cc"])
+
+    def test_an_old_branch_counts_from_its_merge(self):
+        self.git("switch", "-q", "-c", "branch")
+        self.commit("merged.cc")
+        self.git("switch", "-q", "main")
+        self.pass_hours(48)
+        self.git("merge", "-q", "--no-ff", "-m", "a merge", "branch")
+        self.assertEqual(self.checked(), ["merged.cc"])
+
+    def test_a_named_base_replaces_the_twelve_hours(self):
+        self.commit("first.cc")
+        self.pass_hours(48)
+        second = self.commit("second.cc")
+        self.commit("third.cc")
+        for base, files in ((self.earlier, ["first.cc", "second.cc", "third.cc"]), (second, ["third.cc"]), ("HEAD", [])):
+            os.environ[changes.BASE_VARIABLE] = base
+            self.assertEqual(self.checked(), files)
+
+    def test_later_commits_of_the_named_branch_do_not_count(self):
+        self.git("branch", "feature")
+        (self.root / "edited.cc").write_text("edited\n")
+        self.commit()
+        self.git("switch", "-q", "feature")
+        self.commit("feature.cc")
+        os.environ[changes.BASE_VARIABLE] = "main"
+        self.assertEqual(self.checked(), ["feature.cc"])
+
+    def test_an_unknown_base_is_refused(self):
+        for base in ("0" * 40, "no/such/branch", "--all"):
+            os.environ[changes.BASE_VARIABLE] = base
+            with self.assertRaisesRegex(SystemExit, f"MILLRACE_CHANGES_SINCE is '{base}'"):
+                self.checked()
 
     def test_all_new_files_are_checked_when_the_checks_change(self):
+        (self.root / "tests").mkdir()
         self.commit("tests/.clang-tidy")
-        self.assertEqual(self.checked(), ["edited.cc", "released.cc"])
+        self.assertEqual(self.checked(), ["earlier.cc", "edited.cc"])
 
-    def test_all_new_files_are_checked_when_the_clone_lacks_the_release(self):
-        self.release("1" * 40)
-        self.assertEqual(self.checked(), ["edited.cc", "released.cc"])
+    def test_all_new_files_are_checked_when_the_whole_history_is_recent(self):
+        self.assertEqual(self.checked(), ["earlier.cc", "edited.cc"])
 
 
 if __name__ == "__main__":

@@ -10,7 +10,8 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path[:0] = [str(ROOT / "tests" / "support"), str(ROOT / "proto" / "kafka" / "gen")]
-import check  # noqa: E402  (the paths above make them importable)
+import changes  # noqa: E402  (the paths above make them importable)
+import check  # noqa: E402
 import releases  # noqa: E402
 
 GOLDEN = ROOT / "tests" / "golden" / "release"
@@ -21,13 +22,13 @@ ADVICE = "see the checklist in docs/releasing.md"
 
 class ReleaseTest(unittest.TestCase):
     def released_file(self, path):
-        if releases.git(ROOT, "cat-file", "-e", LAST.commit) is None:
+        if changes.git(ROOT, "cat-file", "-e", LAST.commit) is None:
             end_test = self.fail if os.environ.get("CI") == "true" else self.skipTest
             end_test(f"this clone lacks commit {LAST.short_commit}; git fetch --unshallow brings it")
-        return releases.git(ROOT, "show", f"{LAST.commit}:{path}")
+        return changes.git(ROOT, "show", f"{LAST.commit}:{path}")
 
     def test_the_commit_of_the_last_release_has_its_version(self):
-        self.assertRegex(LAST.commit, r"^[0-9a-f]{40}$")  # a name such as HEAD would hide every change from lint
+        self.assertRegex(LAST.commit, r"^[0-9a-f]{40}$")  # a name such as HEAD would move
         self.assertEqual(releases.version_in(self.released_file("CMakeLists.txt")), LAST.version)
         self.assertIn(f"kMetadataVersion = {LAST.level};", self.released_file("controller/metadata/codec.h"))
 
