@@ -29,7 +29,9 @@ endfunction()
 #   LONG_SECONDS  adds <name>_long for ./dev soak: the same file with MILLRACE_LONG=1, which runs alone.
 function(millrace_process_test name)
   cmake_parse_arguments(arg "" "SECONDS;LOAD;LONG_SECONDS" "LABELS;PROGRAMS" ${ARGN})
-  set(common COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
+  # CPU time limits the process tests, so the summary of a run has that of each.
+  set(timed [[TIMEFORMAT="CPU seconds: %0U user, %0S system" && time "$@"]])
+  set(common COMMAND bash -c ${timed} bash ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
     PROGRAMS millraced millrace ${arg_PROGRAMS} ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   # Every wait in a test has its own limit, with a better message: this timeout only ends a test that hangs.
   math(EXPR timeout "180 + 4 * ${arg_SECONDS}")

@@ -53,7 +53,7 @@ def directory(client, pins=HERE):
 
 
 def run(command, cwd):
-    done = subprocess.run(command, cwd=cwd, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
+    done = subprocess.run(command, cwd=cwd, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3600)
     if done.returncode != 0:
         lines = [line for line in COLOUR.sub("", done.stderr + done.stdout).splitlines() if line.strip()]
         # What went wrong first says more than the advice at the end.

@@ -37,8 +37,7 @@ def example_commands() -> dict[str, list[str]]:
     pathlib.Path("RoleLogin.java").write_text(java)
     pathlib.Path("java.properties").write_text(JAVA_PROPERTIES)
     classes = f".:{harness.require_client('aws_java')}/*"
-    harness.run(["javac", *(f"-J{option}" for option in harness.SHORT_JVM), "-proc:none",
-                 "-cp", f"{harness.require_client('java')}/*:{classes}", "RoleLogin.java"])
+    harness.javac(["RoleLogin.java"], ".", classes)
     modules = f"{harness.require_client('python')}:{harness.require_client('aws_python')}"
     return {"command": PRODUCE.split(),
             "python": ["env", f"PYTHONPATH={modules}", "/usr/bin/python3", "-c", python],

@@ -32,14 +32,19 @@ def fetch_clients(*names: str) -> bool:
     return commands.run([sys.executable, "tests/clients/fetch.py", *names])
 
 
-def lint(report: Report, *options: str, background: bool = False) -> bool:
+def prepare_java(report: Report) -> None:
+    if not commands.run([sys.executable, "tests/integration/prepare_java.py"]):
+        report.skip("preparing the Java programs", "it has failed, so the tests compile them, and they start more slowly")
+
+
+def lint(report: Report, *options: str, runner: commands.Runner = commands.run) -> bool:
     def show(line: str) -> None:
         if line.startswith("skipped: "):
             what, _, why = line.removeprefix("skipped: ").partition(": ")
             report.skip(what, why)
         else:
             commands.say(line)
-    return commands.run(["./dev", "lint", *options], background=background, on_line=show)
+    return runner(["./dev", "lint", *options], show)
 
 
 def has_threaded_code_changed() -> bool:
@@ -80,25 +85,28 @@ class SuiteRun:
     """Runs a suite on three threads.
 
     The calling thread runs the tests that depend on timing. One background thread builds, and another one runs the
-    checks that only compute. Their programs have the lowest priority, so they use the time in which the others wait.
+    checks that only compute. While those tests run, the programs of both have the lowest priority.
     """
 
     def __init__(self, report: Report, suite: Suite) -> None:
         self.report, self.suite = report, suite
+        self.background = commands.Background()
         self.process_tests = [test for test in suite.release if test.has("process")]
         self.timed_tests = [test for test in suite.release if test.has("timed")]
         self.computing_tests = [test for test in suite.release if not test.has("process", "timed")]
 
-    def build(self, name: str, preset: str, tests: list[Test], background: bool = True) -> bool:
-        return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), background=background))
+    def build(self, name: str, preset: str, tests: list[Test]) -> bool:
+        return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), self.background.run))
 
-    def run_when_built(self, name: str, built: Future[bool], preset: str, tests: list[Test], background: bool) -> None:
+    def run_when_built(self, name: str, built: Future[bool], preset: str, tests: list[Test], *, is_timed: bool = False) -> None:
         if not tests:
             return
-        if built.result():
-            self.report.stage(name, lambda: ctest.run(self.report, preset, tests, commands.CORES, background=background))
-        else:
+        if not built.result():
             self.report.skip(name, "the build failed")
+        elif is_timed:
+            self.report.stage(name, lambda: ctest.run(self.report, preset, tests, commands.CORES))
+        else:
+            self.report.stage(name, lambda: ctest.run_in_background(self.report, preset, tests, self.background))
 
     def run(self) -> None:
         with ThreadPoolExecutor(1) as builder, ThreadPoolExecutor(1) as checker:
@@ -111,25 +119,30 @@ class SuiteRun:
     def run_stages(self, builder: ThreadPoolExecutor, checker: ThreadPoolExecutor) -> None:
         suite = self.suite
         clients = checker.submit(self.report.stage, "fetch the clients", lambda: fetch_clients(*suite.clients))
-        if not self.build("build the programs", "release", self.process_tests, background=False):
+        if not self.report.stage("build the programs", lambda: commands.build("release", ctest.programs_of(self.process_tests))):
             self.report.skip("all tests", "the build failed")
             return
         release = builder.submit(self.build, "build simulators and unit tests", "release", self.computing_tests + self.timed_tests)
-        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan)
         tsan = builder.submit(self.build, "build with TSan", "tsan", suite.tsan)
-        checks = [checker.submit(self.report.stage, "lint", lambda: lint(self.report, background=True))] if suite.has_lint else []
+        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan)
+        checks = [checker.submit(self.report.stage, "lint", lambda: lint(self.report, runner=self.background.run))] if suite.has_lint else []
         checks += [
-            checker.submit(self.run_when_built, "simulators and unit tests", release, "release", self.computing_tests, True),
-            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan, True),
+            checker.submit(self.run_when_built, "simulators and unit tests", release, "release", self.computing_tests),
+            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan),
         ]
         clients.result()
-        if not commands.run([sys.executable, "tests/integration/java_archive.py"]):
-            self.report.skip("the JVM's class archive", "it could not be written, so Java programs start more slowly")
+        prepare_java(self.report)
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
-        self.run_when_built("unit tests with threads", release, "release", self.timed_tests, False)
-        self.run_when_built("unit tests with TSan", tsan, "tsan", suite.tsan, False)
-        for check in checks:
-            check.result()
+
+        # Unit tests with timeouts run in the background phase if they are built by now, and otherwise when nothing else runs.
+        timed = [("unit tests with threads", release, "release", self.timed_tests), ("unit tests with TSan", tsan, "tsan", suite.tsan)]
+        while timed and timed[0][1].done():
+            self.run_when_built(*timed.pop(0), is_timed=True)
+        self.background.end()
+        for job in (release, tsan, asan, *checks):
+            job.result()
+        for stage in timed:
+            self.run_when_built(*stage, is_timed=True)
 
 
 def run_named(report: Report, tests: list[Test]) -> None:
@@ -144,6 +157,7 @@ def run_named(report: Report, tests: list[Test]) -> None:
 
 def test(names: list[str], only_list: bool, rest: bool) -> int:
     os.environ.setdefault("MILLRACE_SEED", "1")
+    changes.named_base(commands.ROOT)  # a wrong name ends the run before anything is built
     report = Report()
     everything = ctest.all_tests()
     tests = {test.name: test for test in everything if not test.has("soak")}

@@ -7,7 +7,7 @@ import pathlib
 import signal
 import subprocess
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = ROOT / "build"
@@ -20,6 +20,10 @@ _output_lock = threading.Lock()
 
 class Cancelled(Exception):
     """The user has interrupted the run, so no further program starts."""
+
+
+class Preempted(Exception):
+    """The background phase has ended before the command has."""
 
 
 def say(text: str) -> None:
@@ -41,22 +45,79 @@ def _interrupt(process: subprocess.Popen[str]) -> None:
             os.killpg(process.pid, signal_number)
 
 
-def run(command: list[str], *, background: bool = False, on_line: Callable[[str], None] = say) -> bool:
-    """Returns whether the command succeeded. A background command gets only the CPU time that nothing else wants."""
+@contextlib.contextmanager
+def _started(command: list[str], inherited: tuple[int, ...] = ()) -> Iterator[subprocess.Popen[str]]:
     if _cancelled.is_set():
         raise Cancelled
-    with subprocess.Popen([*(_lowest_priority() if background else []), *command], cwd=ROOT, stdin=subprocess.DEVNULL,
-                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", process_group=0) as process:
+    with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          errors="replace", process_group=0, pass_fds=inherited) as process:
         _running.add(process)
         try:
-            for line in process.stdout or []:
-                on_line(line.rstrip("\n"))
+            yield process
         except BaseException:
             _interrupt(process)
             raise
         finally:
             _running.discard(process)
+
+
+def run(command: list[str], on_line: Callable[[str], None] = say) -> bool:
+    """Returns whether the command succeeded."""
+    with _started(command) as process:
+        for line in process.stdout or []:
+            on_line(line.rstrip("\n"))
     return process.returncode == 0
+
+
+Runner = Callable[[list[str], Callable[[str], None]], bool]
+
+
+class Background:
+    """The phase in which commands get only the CPU time that nothing else wants.
+
+    Beside other programs that is almost none, so the phase must end when the tests that it protects have. Only root could
+    raise the priority of a running command, so the end interrupts the commands, and they start again.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._has_ended = False
+        self._processes: set[subprocess.Popen[str]] = set()
+
+    def end(self) -> None:
+        with self._lock:
+            self._has_ended = True
+            for process in self._processes:
+                _interrupt(process)
+
+    def try_run(self, command: list[str], on_line: Callable[[str], None] = say) -> bool:
+        """Like run(), at the lowest priority. Raises Preempted if the phase ends first, when all child processes have exited."""
+        # The child processes inherit one end of this pipe. The other end is readable when the last of them has exited.
+        exited, inherited = os.pipe()
+        with open(exited) as children, open(inherited, "w") as own_copy, contextlib.ExitStack() as stack:
+            with self._lock:
+                if self._has_ended:
+                    raise Preempted
+                process = stack.enter_context(_started([*_lowest_priority(), *command], (inherited,)))
+                self._processes.add(process)
+            own_copy.close()
+            for line in process.stdout or []:
+                if not self._has_ended:  # after that, the command only reports its interruption
+                    on_line(line.rstrip("\n"))
+            process.wait()
+            with self._lock:
+                self._processes.discard(process)
+                if not self._has_ended:
+                    return process.returncode == 0
+            children.read()
+            raise Preempted
+
+    def run(self, command: list[str], on_line: Callable[[str], None] = say) -> bool:
+        """For commands that continue where an interrupted run has stopped, such as builds."""
+        try:
+            return self.try_run(command, on_line)
+        except Preempted:
+            return run(command, on_line)
 
 
 def cancel() -> None:
@@ -66,6 +127,6 @@ def cancel() -> None:
         _interrupt(process)
 
 
-def build(preset: str, targets: Iterable[str], *, background: bool = False) -> bool:
+def build(preset: str, targets: Iterable[str], runner: Runner = run) -> bool:
     names = sorted(set(targets))
-    return not names or run(["./dev", "build", preset, *names], background=background)
+    return not names or runner(["./dev", "build", preset, *names], say)

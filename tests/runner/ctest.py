@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterable
+from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
 from runner import commands
@@ -16,6 +17,7 @@ from runner.report import Outcome, Report
 
 OUTPUT_BYTES_MAX = 1_000_000
 SKIPPED_CASE = re.compile(r"""\bskipped (['"])(.*)\1$""", re.MULTILINE)  # as `unittest -v` prints it
+CPU_SECONDS = re.compile(r"^CPU seconds: (\d+) user, (\d+) system$", re.MULTILINE)  # see cmake/Tests.cmake
 # The report says these things once for all runs of ctest.
 UNWANTED_LINE = re.compile(r"Internal ctest changing|Test project |Label Time Summary|Total Test time|\d+% tests passed|.* sec\*proc \(|$")
 
@@ -25,6 +27,7 @@ class Test:
     name: str
     labels: frozenset[str]
     programs: tuple[str, ...]  # the targets to build before it runs
+    seconds: float = 0  # roughly; 0 for a short test
 
     def has(self, *labels: str) -> bool:
         """Whether the test has one of the labels."""
@@ -41,7 +44,7 @@ def all_tests() -> list[Test]:
     for entry in json.loads(listing.stdout)["tests"]:
         properties = {each["name"]: each["value"] for each in entry["properties"]}
         programs = tuple(pathlib.Path(path).name for path in properties.get("REQUIRED_FILES", []))
-        tests.append(Test(entry["name"], frozenset(properties.get("LABELS", [])), programs))
+        tests.append(Test(entry["name"], frozenset(properties.get("LABELS", [])), programs, properties.get("COST", 0)))
     return tests
 
 
@@ -63,15 +66,20 @@ def record(report: Report, preset: str, junit: pathlib.Path) -> None:
     logs.mkdir(parents=True, exist_ok=True)
     for case in ElementTree.parse(junit).iter("testcase"):
         name = case.attrib["name"] + ("" if preset == "release" else f" ({preset})")
-        report.tests.append(Outcome(name, float(case.attrib["time"]), case.attrib["status"] == "run"))
         output = case.findtext("system-out", "")
+        report.tests.append(Outcome(name, float(case.attrib["time"]), case.attrib["status"] == "run"))
+        if cpu := CPU_SECONDS.search(output):
+            report.cpu_seconds[name] = float(cpu[1]) + float(cpu[2])
         (logs / f"test-{preset}-{case.attrib['name']}.log").write_text(output)
         for _, reason in SKIPPED_CASE.findall(output):
             report.skip(name, reason)
 
 
-def run(report: Report, preset: str, tests: list[Test], slots: int, *, background: bool = False) -> bool:
-    """Runs tests whose programs are built, on this many of ctest's slots."""
+def run(report: Report, preset: str, tests: list[Test], slots: int, background: commands.Background | None = None) -> bool:
+    """Runs tests whose programs are built, on this many of ctest's slots.
+
+    In the background a test may get no CPU time for long, so it has no timeout there. Raises commands.Preempted instead.
+    """
     def show(line: str) -> None:
         if not UNWANTED_LINE.match(line):
             commands.say(line)
@@ -81,17 +89,31 @@ def run(report: Report, preset: str, tests: list[Test], slots: int, *, backgroun
     with tempfile.TemporaryDirectory(prefix="millrace-ctest-", ignore_cleanup_errors=True) as name:
         folder = pathlib.Path(name)
         folder.chmod(0o1777)  # as /tmp: some tests run programs as other users
-        (folder / "CTestTestfile.cmake").write_text(f'subdirs("{commands.BUILD / preset}")\n')
+        no_timeouts = f"set_tests_properties({' '.join(test.name for test in tests)} PROPERTIES TIMEOUT 0)\n" if background else ""
+        (folder / "CTestTestfile.cmake").write_text(f'subdirs("{commands.BUILD / preset}")\n{no_timeouts}')
         junit = folder / "results.xml"
         command = ["env", f"TMPDIR={folder}", f"MILLRACE_TEST_RUN={folder}",
                    "ctest", "--test-dir", name, "--parallel", str(slots), "--output-on-failure",
                    "--no-tests=error", "--output-junit", str(junit), "--test-output-truncation", "middle",
                    "--test-output-size-passed", str(OUTPUT_BYTES_MAX), "--test-output-size-failed", str(OUTPUT_BYTES_MAX),
                    "--tests-regex", f"^({'|'.join(test.name for test in tests)})$"]
-        passed = commands.run(command, background=background, on_line=show)
+        passed = (background.try_run if background else commands.run)(command, show)
         if junit.exists():
             record(report, preset, junit)
     return passed
+
+
+def run_in_background(report: Report, preset: str, tests: list[Test], background: commands.Background) -> bool:
+    """Runs tests that only compute, one for each core. Each has a ctest of its own, so that the end of the background phase
+    interrupts only those that are running."""
+    def run_one(test: Test) -> bool:
+        try:
+            return run(report, preset, [test], 1, background)
+        except commands.Preempted:
+            return run(report, preset, [test], 1)
+
+    with ThreadPoolExecutor(commands.CORES) as pool:
+        return all(list(pool.map(run_one, sorted(tests, key=lambda test: -test.seconds))))
 
 
 def build_and_run(report: Report, preset: str, tests: list[Test], slots: int) -> bool:

@@ -26,6 +26,7 @@ class Report:
         self.begin = time.monotonic()
         self.stages: list[Outcome] = []
         self.tests: list[Outcome] = []
+        self.cpu_seconds: dict[str, float] = {}  # of each process test, with its nodes and clients
         self.skips: list[tuple[str, str]] = []
 
     def minutes(self) -> float:
@@ -54,6 +55,9 @@ class Report:
         lines = ["", "Minutes of each stage (stages run side by side):"]
         lines += [f"  {each.seconds / 60:5.1f}  {each.name}{'' if each.passed else ': FAILED'}" for each in self.stages]
         lines += [f"  {self.minutes():5.1f}  in all"]
+        if self.cpu_seconds:
+            lines += [f"The process tests took {sum(self.cpu_seconds.values()) / 60:.1f} minutes of CPU time. Seconds of the most expensive:"]
+            lines += [f"  {seconds:5.0f}  {name}" for name, seconds in collections.Counter(self.cpu_seconds).most_common(SLOWEST_TESTS_SHOWN)]
         if slowest := sorted(self.tests, key=lambda each: -each.seconds)[:SLOWEST_TESTS_SHOWN]:
             lines += ["Seconds of the slowest tests:", *(f"  {each.seconds:5.0f}  {each.name}" for each in slowest)]
         lines += ["Skipped:", *self._skip_lines()] if self.skips else ["Nothing was skipped."]

@@ -6,6 +6,7 @@ import io
 import pathlib
 import sys
 import tempfile
+import threading
 import unittest
 from unittest import mock
 
@@ -17,6 +18,9 @@ TESTS = """
 add_test(passes true)
 add_test(passes_too true)
 add_test(fails sh -c "echo the reason; false")
+add_test(timed echo "CPU seconds: 80 user, 10 system")
+add_test(starves sleep 1)
+set_tests_properties(starves PROPERTIES TIMEOUT 0.1)
 add_test(unbuilt /nonexistent/program)
 add_test(skips sh -c "echo \\"test_a (T.test_a) ... skipped 'no root'\\"; echo \\"test_b (T.test_b) ... skipped 'no root'\\"")
 """
@@ -36,12 +40,14 @@ class ReportTest(unittest.TestCase):
 
 
 class CtestTest(ReportTest):
-    def run_tests(self, *names):
+    def run_tests(self, *names, background=None):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (root / "release").mkdir()
         (root / "release" / "CTestTestfile.cmake").write_text(TESTS)
         with mock.patch.multiple(commands, ROOT=root, BUILD=root):
-            self.report.stage("tests", lambda: ctest.run(self.report, "release", list(map(named, names)), 2, background=True))
+            tests = list(map(named, names))
+            self.report.stage("tests", lambda: ctest.run_in_background(self.report, "release", tests, background) if background
+                              else ctest.run(self.report, "release", tests, 2))
         return self.finish()
 
     def test_only_the_named_tests_run(self):
@@ -60,6 +66,52 @@ class CtestTest(ReportTest):
         self.assertEqual(code, 0)
         self.assertIn("Skipped:\n  skips (2): no root\n", output)
 
+    def test_the_cpu_time_of_process_tests_is_listed(self):
+        self.assertIn("took 1.5 minutes of CPU time. Seconds of the most expensive:\n     90  timed\n", self.run_tests("timed", "passes")[1])
+
+    def test_in_the_background_a_test_fails_but_never_times_out(self):
+        code, output = self.run_tests("fails", "starves", "passes", background=commands.Background())
+        self.assertEqual(code, 1)
+        self.assertRegex(output, r"Failed tests.*: fails\ntests: 2 passed, 1 failed\n$")
+
+    def test_after_the_background_phase_timeouts_apply(self):
+        background = commands.Background()
+        background.end()
+        self.assertRegex(self.run_tests("starves", "passes", background=background)[1], r"Failed tests.*: starves\ntests: 1 passed, 1 failed\n$")
+
+
+class BackgroundTest(unittest.TestCase):
+    # At the lowest priority the program waits, with a child that has closed its output and needs time to clean up.
+    PROGRAM = """
+import os, pathlib, signal, sys, threading
+cleaned = pathlib.Path(sys.argv[1])
+if "LOWEST" not in os.environ:
+    sys.exit(print("normal", cleaned.exists()))
+signals = {signal.SIGINT, signal.SIGTERM}
+signal.pthread_sigmask(signal.SIG_BLOCK, signals)
+if os.fork() == 0:
+    print("lowest", flush=True)
+    os.closerange(1, 3)
+    signal.sigwait(signals)
+    threading.Event().wait(0.5)
+    cleaned.touch()
+    os._exit(0)
+signal.sigwait(signals)
+sys.exit("interrupted")
+"""
+
+    @mock.patch.object(commands, "_lowest_priority", lambda: ["env", "LOWEST=1"])  # this test may itself have that priority
+    def test_a_command_starts_again_at_normal_priority_when_its_children_have_exited(self):
+        background, lines = commands.Background(), []
+
+        def on_line(line):
+            lines.append(line)
+            background.end()
+
+        cleaned = f"{self.enterContext(tempfile.TemporaryDirectory())}/cleaned"
+        self.assertTrue(background.run([sys.executable, "-c", self.PROGRAM, cleaned], on_line))
+        self.assertEqual(lines, ["lowest", "normal True"])
+
 
 class SuiteRunTest(ReportTest):
     TESTS = [named("process", "process"), named("sim", "sim"), named("unlabelled"), named("core", "unit", "core"),
@@ -70,22 +122,32 @@ class SuiteRunTest(ReportTest):
         with mock.patch.object(ci.changes, "recent_files", return_value=changed):
             return self.run_suite(ci.remaining_suite(self.TESTS, self.report), broken)
 
-    def run_suite(self, suite, broken=None):
-        """Returns the tests that ran, as (preset, name, in the background)."""
-        built, ran = set(), []
+    def run_suite(self, suite, broken=None, starves=False):
+        """Returns the tests that ran, as (preset, name, in the background). With `starves`, the background gets no CPU time."""
+        built, ran, has_ended = set(), [], threading.Event()
 
-        def build(preset, targets, background):
-            built.update((preset, target) for target in targets)
-            return preset != broken
+        def run_command(command, on_line=None):
+            if command[:2] == ["./dev", "build"]:
+                built.update((command[2], target) for target in command[3:])
+            return broken not in command
 
-        def run(report, preset, tests, slots, background=False):
+        def run_in_background(_, command, on_line):
+            self.assertTrue(not starves or has_ended.wait(60), "the background phase does not end")
+            return run_command(command)
+
+        def run(report, preset, tests, slots, background=None):
             self.assertLessEqual({(preset, program) for program in ctest.programs_of(tests)}, built)
-            ran.extend((preset, test.name, background) for test in tests)
+            ran.extend((preset, test.name, background is not None) for test in tests)
             return True
 
-        with mock.patch.multiple(commands, build=build, run=lambda command, **_: command[-1] != broken), mock.patch.object(ctest, "run", run):
+        with (mock.patch.object(commands, "run", run_command), mock.patch.object(commands.build, "__defaults__", (run_command,)),
+              mock.patch.multiple(commands.Background, run=run_in_background, end=lambda _: has_ended.set()), mock.patch.object(ctest, "run", run)):
             ci.SuiteRun(self.report, suite).run()
         return ran
+
+    def test_a_run_without_idle_time_ends_with_the_tests_that_have_timeouts(self):
+        ran = self.run_suite(ci.basic_suite(self.TESTS), starves=True)
+        self.assertEqual((len(ran), ran[0], ran[-1]), (4, ("release", "kcat", False), ("release", "node", False)))
 
     def test_the_basic_suite_has_only_the_release_build_and_the_listed_process_tests(self):
         self.assertCountEqual(self.run_suite(ci.basic_suite(self.TESTS), broken="lint"), [

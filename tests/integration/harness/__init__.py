@@ -31,6 +31,8 @@ import fetch  # noqa: E402  (the path above makes it importable)
 
 READY_SECONDS = 30
 COMMAND_SECONDS = 90
+# A compiler waits for nothing but the CPU, so its time says nothing about the product. This limit only ends one that hangs.
+BUILD_SECONDS = 3600
 POLL_PAUSE_SECONDS_MAX = 0.5
 # Options for a JVM that lives for seconds and runs only pinned jars and our own classes.
 SHORT_JVM = ["-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-XX:+UnlockDiagnosticVMOptions",
@@ -229,7 +231,7 @@ def require_client(client):
 
 
 def java_archive() -> pathlib.Path:
-    """The file that java_archive.py writes. Its name changes with the jars and with the JVM."""
+    """The file that prepare_java.py writes. Its name changes with the jars and with the JVM."""
     jars = require_client("java")
     return jars.with_name(f"{jars.name}-{os.stat(shutil.which('java')).st_mtime_ns}.jsa")
 
@@ -249,8 +251,10 @@ def java(program, *arguments, classes=None, stdin=None, check=True, seconds=COMM
     return run(java_command(program, *arguments, classes=classes), stdin=stdin, check=check, seconds=seconds)
 
 
-def javac(sources, into):
-    run(["javac", *(f"-J{option}" for option in SHORT_JVM), "-proc:none", "-cp", f"{require_client('java')}/*", "-d", into, *sources])
+def javac(sources, into, classes=None):
+    """Compiles against Kafka's jars, and the class path `classes`."""
+    classpath = f"{require_client('java')}/*" + (f":{classes}" if classes else "")
+    run(["javac", *(f"-J{option}" for option in SHORT_JVM), "-proc:none", "-cp", classpath, "-d", into, *sources], seconds=BUILD_SECONDS)
 
 
 def java_tool(name, *arguments, **options):

@@ -1,5 +1,6 @@
 """The Java programs in peers/, compiled once for all tests. Compiling one takes longer than running it."""
 
+import fcntl
 import functools
 import hashlib
 import pathlib
@@ -16,16 +17,13 @@ def classes() -> pathlib.Path:
     jars = harness.require_client("java")
     digest = hashlib.sha256(b"".join(source.read_bytes() for source in SOURCES)).hexdigest()
     folder = jars.with_name(f"{jars.name}-peers-{digest[:12]}")
-    if folder.is_dir():
-        return folder
-    with tempfile.TemporaryDirectory(dir=jars.parent, prefix=".peers-") as temporary:
-        staging = pathlib.Path(temporary) / "classes"
-        harness.javac(SOURCES, staging)
-        try:
-            staging.rename(folder)
-        except OSError:
-            if not folder.is_dir():  # otherwise another test has compiled the same sources meanwhile
-                raise
+    with open(f"{jars}-peers.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # of several tests, one compiles and the others wait
+        if not folder.is_dir():
+            with tempfile.TemporaryDirectory(dir=jars.parent, prefix=".peers-") as temporary:
+                staging = pathlib.Path(temporary) / "classes"
+                harness.javac(SOURCES, staging)
+                staging.rename(folder)
     return folder
 
 

@@ -11,7 +11,6 @@ import harness
 sys.path.insert(0, str(harness.ROOT / "tests" / "support"))
 import releases  # noqa: E402  (the path above makes it importable)
 
-BUILD_SECONDS = 3000
 # The release to which these programs allow a rollback.
 PREVIOUS = releases.rollback_release(harness.ROOT)
 
@@ -33,6 +32,6 @@ def built(commit: str) -> pathlib.Path:
         if archive.returncode != 0:
             raise unittest.SkipTest(f"this clone has no commit {commit}; git fetch --unshallow brings it")
         subprocess.run(["tar", "-x", "-C", str(source)], input=archive.stdout, check=True)
-        harness.run(["cmake", "-S", str(source), "--preset", "release"], seconds=BUILD_SECONDS)
-        harness.run(["ninja", "-C", str(source / "build" / "release"), "millraced", "millrace"], seconds=BUILD_SECONDS)
+        harness.run(["cmake", "-S", str(source), "--preset", "release"], seconds=harness.BUILD_SECONDS)
+        harness.run(["ninja", "-C", str(source / "build" / "release"), "millraced", "millrace"], seconds=harness.BUILD_SECONDS)
     return folder

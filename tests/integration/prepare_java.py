@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""Writes the JVM's class data archive for Kafka's clients, once. It nearly halves the CPU time of a Java program's start.
+"""Compiles the Java programs in peers/, and writes the JVM's class data archive for Kafka's clients, each once.
 
-Three of Kafka's tools run against a node, and the archive gets the classes that they load.
+./dev runs this before the process tests, which would otherwise all compile the programs at once, beside their nodes.
+The archive nearly halves the CPU time of a Java program's start. It gets the classes that three of Kafka's tools load.
 """
 
 import pathlib
@@ -9,6 +10,7 @@ import re
 import tempfile
 
 import harness
+from harness import java_peers
 
 TOOLS = (("TopicCommand", "--create"), ("ConsoleProducer",), ("consumer.ConsoleConsumer", "--from-beginning", "--max-messages", "1"))
 
@@ -20,7 +22,7 @@ def loaded_classes(folder: pathlib.Path) -> list[str]:
         node.start()
         for tool, *options in TOOLS:
             java, *arguments = harness.java_command(f"org.apache.kafka.tools.{tool}", "--bootstrap-server", node.address, "--topic", "t", *options)
-            harness.run([java, f"-XX:DumpLoadedClassList={folder / tool}", *arguments], stdin="a record\n")
+            harness.run([java, f"-XX:DumpLoadedClassList={folder / tool}", *arguments], stdin="a record\n", seconds=harness.BUILD_SECONDS)
             lines += (folder / tool).read_text().splitlines()
     finally:
         node.stop()
@@ -33,10 +35,11 @@ def write_archive(archive: pathlib.Path) -> None:
         folder = pathlib.Path(name)
         (folder / "classes").write_text("\n".join(loaded_classes(folder)) + "\n")
         harness.run(["java", "-Xmx256m", *harness.SHORT_JVM, "-Xshare:dump", f"-XX:SharedClassListFile={folder / 'classes'}",
-                     f"-XX:SharedArchiveFile={folder / 'archive'}", "-cp", f"{harness.require_client('java')}/*"])
+                     f"-XX:SharedArchiveFile={folder / 'archive'}", "-cp", f"{harness.require_client('java')}/*"], seconds=harness.BUILD_SECONDS)
         (folder / "archive").rename(archive)
 
 
-if __name__ == "__main__":
-    if harness.fetch.directory("java").is_dir() and not harness.java_archive().exists():
+if __name__ == "__main__" and harness.fetch.directory("java").is_dir():
+    java_peers.classes()
+    if not harness.java_archive().exists():
         write_archive(harness.java_archive())
