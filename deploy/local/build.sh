@@ -49,7 +49,17 @@ configure() {
 }
 
 # build PRESET [TARGET...]: the target build.ninja only brings the configuration up to date.
+# Two builds in one folder would overwrite each other's files. The compilers inherit the lock, so it also covers those
+# of an interrupted build.
 build() {
+  mkdir -p build
+  {
+    flock --nonblock 9 || { say "waiting for another build in build/$1" && flock 9; }
+    build_alone "$@"
+  } 9>"build/$1.lock"
+}
+
+build_alone() {
   local preset=$1 log first=
   shift
   # The same options make the same objects in every checkout, so that a fresh clone finds them.

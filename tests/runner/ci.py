@@ -32,9 +32,11 @@ def fetch_clients(*names: str) -> bool:
     return commands.run([sys.executable, "tests/clients/fetch.py", *names])
 
 
-def prepare_java(report: Report) -> None:
+def prepare_java(report: Report) -> bool:
+    """A failure costs only time."""
     if not commands.run([sys.executable, "tests/integration/prepare_java.py"]):
         report.skip("preparing the Java programs", "it has failed, so the tests compile them, and they start more slowly")
+    return True
 
 
 def lint(report: Report, *options: str, runner: commands.Runner = commands.run) -> bool:
@@ -131,7 +133,7 @@ class SuiteRun:
             checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan),
         ]
         clients.result()
-        prepare_java(self.report)
+        self.report.stage("prepare the Java programs", lambda: prepare_java(self.report))
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
 
         # Unit tests with timeouts run in the background phase if they are built by now, and otherwise when nothing else runs.

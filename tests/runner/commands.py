@@ -46,11 +46,11 @@ def _interrupt(process: subprocess.Popen[str]) -> None:
 
 
 @contextlib.contextmanager
-def _started(command: list[str], inherited: tuple[int, ...] = ()) -> Iterator[subprocess.Popen[str]]:
+def _started(command: list[str]) -> Iterator[subprocess.Popen[str]]:
     if _cancelled.is_set():
         raise Cancelled
     with subprocess.Popen(command, cwd=ROOT, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          errors="replace", process_group=0, pass_fds=inherited) as process:
+                          errors="replace", process_group=0) as process:
         _running.add(process)
         try:
             yield process
@@ -91,26 +91,21 @@ class Background:
                 _interrupt(process)
 
     def try_run(self, command: list[str], on_line: Callable[[str], None] = say) -> bool:
-        """Like run(), at the lowest priority. Raises Preempted if the phase ends first, when all child processes have exited."""
-        # The child processes inherit one end of this pipe. The other end is readable when the last of them has exited.
-        exited, inherited = os.pipe()
-        with open(exited) as children, open(inherited, "w") as own_copy, contextlib.ExitStack() as stack:
+        """Like run(), at the lowest priority. Raises Preempted if the phase ends before the command does."""
+        with contextlib.ExitStack() as stack:
             with self._lock:
                 if self._has_ended:
                     raise Preempted
-                process = stack.enter_context(_started([*_lowest_priority(), *command], (inherited,)))
+                process = stack.enter_context(_started([*_lowest_priority(), *command]))
                 self._processes.add(process)
-            own_copy.close()
             for line in process.stdout or []:
                 if not self._has_ended:  # after that, the command only reports its interruption
                     on_line(line.rstrip("\n"))
-            process.wait()
-            with self._lock:
-                self._processes.discard(process)
-                if not self._has_ended:
-                    return process.returncode == 0
-            children.read()
-            raise Preempted
+        with self._lock:
+            self._processes.discard(process)
+            if self._has_ended:
+                raise Preempted
+        return process.returncode == 0
 
     def run(self, command: list[str], on_line: Callable[[str], None] = say) -> bool:
         """For commands that continue where an interrupted run has stopped, such as builds."""

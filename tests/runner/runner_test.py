@@ -81,36 +81,27 @@ class CtestTest(ReportTest):
 
 
 class BackgroundTest(unittest.TestCase):
-    # At the lowest priority the program waits, with a child that has closed its output and needs time to clean up.
     PROGRAM = """
-import os, pathlib, signal, sys, threading
-cleaned = pathlib.Path(sys.argv[1])
+import os, signal, sys
 if "LOWEST" not in os.environ:
-    sys.exit(print("normal", cleaned.exists()))
+    sys.exit(print("normal"))
 signals = {signal.SIGINT, signal.SIGTERM}
 signal.pthread_sigmask(signal.SIG_BLOCK, signals)
-if os.fork() == 0:
-    print("lowest", flush=True)
-    os.closerange(1, 3)
-    signal.sigwait(signals)
-    threading.Event().wait(0.5)
-    cleaned.touch()
-    os._exit(0)
+print("lowest", flush=True)
 signal.sigwait(signals)
 sys.exit("interrupted")
 """
 
     @mock.patch.object(commands, "_lowest_priority", lambda: ["env", "LOWEST=1"])  # this test may itself have that priority
-    def test_a_command_starts_again_at_normal_priority_when_its_children_have_exited(self):
+    def test_a_command_starts_again_at_normal_priority_when_the_phase_ends(self):
         background, lines = commands.Background(), []
 
         def on_line(line):
             lines.append(line)
             background.end()
 
-        cleaned = f"{self.enterContext(tempfile.TemporaryDirectory())}/cleaned"
-        self.assertTrue(background.run([sys.executable, "-c", self.PROGRAM, cleaned], on_line))
-        self.assertEqual(lines, ["lowest", "normal True"])
+        self.assertTrue(background.run([sys.executable, "-c", self.PROGRAM], on_line))
+        self.assertEqual(lines, ["lowest", "normal"])
 
 
 class SuiteRunTest(ReportTest):
