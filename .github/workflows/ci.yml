@@ -6,6 +6,7 @@ on:
   pull_request:
 
 permissions:
+  actions: read
   contents: read
 
 jobs:
@@ -17,11 +18,15 @@ jobs:
         with:
           fetch-depth: 0 # lint and the release tests compare with released commits
           persist-credentials: false
-      # The first push of a branch has no earlier commit, and after a forced push the clone lacks it. The default applies then.
+      # A push is compared with the last commit that has passed, so that a finding fails every run until it is fixed. If there is
+      # none, or a forced push has removed it, the twelve hours before the newest commit apply.
       - name: Choose the changes to check
         env:
-          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          BASE: ${{ github.event.pull_request.base.sha }}
+          GH_TOKEN: ${{ github.token }}
         run: |
+          [ -n "$BASE" ] ||
+            BASE=$(gh run list --workflow ci.yml --branch main --event push --status success --limit 1 --json headSha --jq '.[].headSha')
           if git merge-base "$BASE" HEAD; then echo "MILLRACE_CHANGES_SINCE=$BASE" >>"$GITHUB_ENV"; fi
       # ccache's objects, the sources that have passed lint, and the Kafka clients. All are found by their content, so the
       # newest cache is safe for any commit. A saved cache cannot be changed, so each run has a key of its own.

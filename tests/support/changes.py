@@ -11,17 +11,17 @@ RECENT_HOURS = 12
 
 def git(root: pathlib.Path, *arguments: str) -> str | None:
     """The output of a git command; None if it failed."""
-    done = subprocess.run(["git", *arguments], cwd=root, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+    done = subprocess.run(["git", *arguments], cwd=root, stdin=subprocess.DEVNULL, capture_output=True, errors="surrogateescape")
     return done.stdout if done.returncode == 0 else None
 
 
 def files_changed_since(root: pathlib.Path, commit: str, *diff_options: str) -> list[str] | None:
-    """The files of the working tree that differ from `commit`, untracked ones too; None if this clone lacks it."""
+    """The files of the working tree that differ from `commit`, removed and untracked ones too; None if this clone lacks it."""
     changed = git(root, "diff", "-z", "--no-renames", "--name-only", *diff_options, f"{commit}^{{commit}}", "--")
     if changed is None:
         return None
     untracked = git(root, "ls-files", "-z", "--others", "--exclude-standard") or ""
-    return sorted({name for name in (changed + untracked).split("\0") if (root / name).is_file()})
+    return sorted(set((changed + untracked).split("\0")) - {""})
 
 
 def named_base(root: pathlib.Path) -> str | None:
@@ -39,13 +39,12 @@ def named_base(root: pathlib.Path) -> str | None:
 def base_by_time(root: pathlib.Path) -> str | None:
     """The state of the branch RECENT_HOURS before its newest commit; None if the clone's history is shorter.
 
-    Only first parents count, so that a merge is as recent as the merge commit, however old its branch is.
+    Only first parents count, so what a merge brings in is as recent as the merge commit. Clocks differ, so the search goes on
+    past a commit that is older.
     """
-    newest = git(root, "rev-list", "--max-count=1", "--timestamp", "HEAD")
-    if newest is None:
-        return None
-    limit_seconds = int(newest.split()[0]) - RECENT_HOURS * 3600
-    return (git(root, "rev-list", "--max-count=1", "--first-parent", f"--min-age={limit_seconds}", "HEAD") or "").strip() or None
+    history = [line.split() for line in (git(root, "rev-list", "--first-parent", "--timestamp", "HEAD") or "").splitlines()]
+    recent = [index for index, (seconds, _) in enumerate(history) if int(seconds) > int(history[0][0]) - RECENT_HOURS * 3600]
+    return history[recent[-1] + 1][1] if recent and recent[-1] + 1 < len(history) else None
 
 
 def recent_files(root: pathlib.Path) -> list[str] | None:

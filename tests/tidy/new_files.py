@@ -2,7 +2,8 @@
 """clang-tidy, ruff and mypy over the files that are new since BASE. ./dev lint runs it.
 
 ruff and mypy check all new files. clang-tidy checks those that have changed recently (tests/support/changes.py). A C++ file
-that passed on this machine is not checked again until it, a header of ours that it includes, or the checks change.
+that passed on this machine is not checked again until it, a header of ours that it includes, its flags, the checks
+or clang-tidy change.
 """
 
 import argparse
@@ -45,7 +46,8 @@ def output_of(command, root):
 
 def new_files(root, base):
     """The files that `base` does not have; None when this clone does not know `base`."""
-    return changes.files_changed_since(root, base, "--diff-filter=A")
+    added = changes.files_changed_since(root, base, "--diff-filter=A")
+    return None if added is None else [name for name in added if (root / name).is_file()]
 
 
 def changed_among(files: list[str], root: pathlib.Path) -> list[str]:
@@ -77,9 +79,15 @@ def configurations_of(source: str) -> tuple[pathlib.Path, ...]:
     return tuple(folder / ".clang-tidy" for folder in pathlib.Path(source).parents if (ROOT / folder / ".clang-tidy").is_file())
 
 
-def digest_of(source, reported):
-    """Returns a digest of the file, our headers that it includes, the checks, and the files in which findings count."""
-    digest = hashlib.sha256()
+def installed_clang_tidy() -> str:
+    """A text that changes with the program. ccache recognises a compiler in the same way."""
+    path = shutil.which(CLANG_TIDY)
+    return f"{os.path.getsize(path)} {os.path.getmtime(path)}" if path else ""
+
+
+def digest_of(source, command, reported):
+    """Returns a digest of all that decides the findings in the source. It is the same in every checkout."""
+    digest = hashlib.sha256(f"{installed_clang_tidy()} {command.replace(str(ROOT), '')}".encode())
     for configuration in configurations_of(source):
         digest.update((ROOT / configuration).read_bytes())
     for path in sorted(with_includes(source)):
@@ -104,9 +112,10 @@ def sources_to_check(files: list[str], all_sources: list[str]) -> list[str]:
 
 def prepare_build():
     """The command for each source of a build without groups, and the headers that it generates."""
+    BUILD.parent.mkdir(exist_ok=True)
     for command in ([] if (BUILD / "build.ninja").exists() else [["cmake", "--preset", "lint"]]) + [
             ["ninja", "-C", str(BUILD), "generated_headers"]]:
-        done = output_of(command, ROOT)
+        done = output_of(["flock", f"{BUILD}.lock", *command], ROOT)  # as in deploy/local/build.sh
         if done.returncode != 0:
             sys.exit(f"lint: {' '.join(command)} failed:\n{(done.stdout + done.stderr)[-3000:]}")
     commands = json.loads((BUILD / "compile_commands.json").read_text())
@@ -162,7 +171,7 @@ def clang_tidy(files, reported):
     headers = "|".join(re.escape(name) for name in reported if name.endswith((".h", ".cc")))
 
     def stamp_of(source):
-        return cache() / "passed" / digest_of(source, set(reported))
+        return cache() / "passed" / digest_of(source, commands.get(source, ""), set(reported))
 
     stamps = {source: stamp_of(source) for source in sources}
 

@@ -78,10 +78,18 @@ class GroupsTest(unittest.TestCase):
 
 
 class PassedFilesTest(RepositoryTest):
-    def lint(self, run_clang_tidy):
+    def lint(self, run_clang_tidy, command="clang++", program="19.1"):
         with mock.patch.multiple(new_files, ROOT=self.root, BUILD=self.root, cache=lambda: self.root / "cache",
-                                 prepare_build=lambda: {"old.cc": "clang++"}, output_of=run_clang_tidy):
+                                 prepare_build=lambda: {"old.cc": command}, output_of=run_clang_tidy,
+                                 installed_clang_tidy=lambda: program):
             return new_files.clang_tidy(["old.cc"], ["old.cc"])
+
+    def test_a_pass_holds_only_for_the_same_flags_and_the_same_clang_tidy(self):
+        def fail(command, _):
+            return subprocess.CompletedProcess(command, 1, "a finding")
+
+        self.assertTrue(self.lint(lambda command, _: subprocess.CompletedProcess(command, 0)))
+        self.assertEqual([self.lint(fail), self.lint(fail, command="clang++ -DA"), self.lint(fail, program="19.2")], [True, False, False])
 
     def test_text_that_was_replaced_before_its_check_is_not_recorded_as_passed(self):
         def edit_and_pass(command, _):
@@ -126,6 +134,17 @@ class ChangedFilesTest(RepositoryTest):
             self.commit(name)
             self.pass_hours(hours)
         self.assertEqual(self.checked(), ["inside.cc", "newest.cc"])
+
+    def test_a_commit_with_an_older_date_does_not_hide_those_before_it(self):
+        for name, hours in (("first.cc", -50), ("backdated.cc", 51), ("newest.cc", 0)):
+            self.commit(name)
+            self.pass_hours(hours)
+        self.assertEqual(self.checked(), ["backdated.cc", "first.cc", "newest.cc"])
+
+    def test_a_removed_file_has_changed(self):
+        (self.root / "edited.cc").unlink()
+        self.commit()
+        self.assertEqual((changes.recent_files(self.root), self.checked()), (["edited.cc"], []))
 
     def test_an_old_branch_counts_from_its_merge(self):
         self.git("switch", "-q", "-c", "branch")
