@@ -148,7 +148,8 @@ class Commands {
     auto number = static_cast<std::uint8_t>(command.broker.id.value());
     if (random.chance(1, 8)) number = static_cast<std::uint8_t>(1 + random.below(9));
     command.broker.directory = DirectoryId(Uuid({number}));
-    if (random.chance(1, 10)) command.broker.versions = {kOwnVersions.max + 1, kOwnVersions.max + 2};
+    if (random.chance(1, 10))
+      command.broker.versions = {kOwnVersions.max + 1, kOwnVersions.max + 2};
     const auto* known = image.broker(command.broker.id);
     if (known != nullptr && random.chance(1, 6)) command.broker.incarnation = known->incarnation;
     for (const auto* topic : image.topics()) {
@@ -217,8 +218,9 @@ class Commands {
     constexpr std::int16_t kNewest = kOwnVersions.max;
     UpdateFeatures command;
     for (auto count = 1 + random.below(2); count > 0; --count) {
-      command.changes.push_back({any<const char*>({"millrace.version", "millrace.version", "x"}),
-                                 any<std::int16_t>({kNewest, kNewest, kNewest, 0, kNewest - 1, kNewest + 1})});
+      command.changes.push_back(
+          {any<const char*>({"millrace.version", "millrace.version", "x"}),
+           any<std::int16_t>({kNewest, kNewest, kNewest, 0, kNewest - 1, kNewest + 1})});
     }
     return command;
   }

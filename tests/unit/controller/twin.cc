@@ -343,7 +343,8 @@ Twin::Codes Twin::apply(const UpdateFeatures& command, const CommandResult&, con
   std::set<std::string> names;
   for (const auto& change : command.changes) {
     std::optional<ErrorCode> code;
-    if (!names.insert(change.name).second || change.name == "x" || change.level < kOwnVersions.max) {
+    if (!names.insert(change.name).second || change.name == "x" ||
+        change.level < kOwnVersions.max) {
       code = ErrorCode::kInvalidRequest;
     } else if (change.level > kOwnVersions.max) {
       code = ErrorCode::kUnsupportedVersion;
