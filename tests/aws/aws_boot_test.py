@@ -187,6 +187,7 @@ class BootTest(unittest.TestCase):
         self.assertEqual(instance.run("grep -E '^(broker.rack|millrace.client.racks|millrace.journal.bytes)=' /etc/millrace/millrace.properties").split(),
                          ["broker.rack=test-azc", "millrace.client.racks=10.78.0.0/24=test-aza,10.78.1.0/24=test-azb,10.78.2.0/24=test-azc"])
 
+    @harness.long_only
     def test_nothing_is_formed_before_all_three_voters_are_there(self):
         first, second, third, fourth = (self.account.launch(node) for node in (1, 2, 3, 4))
         waiting = [first.boot(), fourth.boot()]

@@ -15,7 +15,6 @@ from workstation import EXISTING_VPC, Workstation, documented
 from harness import namespaces  # found through stack_template
 
 ON_A_NODE = "millrace --command-config /etc/millrace/node-client.properties"
-LONG_ONLY = unittest.skipUnless(harness.LONG, "./dev soak aws_trial_long runs it")
 
 
 @namespaces.required
@@ -75,14 +74,14 @@ class TrialTest(unittest.TestCase):
         self.create("--disable-rollback", ImageId="")
         self.on_node(stack, "cluster health")
 
-    @LONG_ONLY
+    @harness.long_only
     def test_one_update_corrects_a_stack_of_e795e9a_that_never_formed(self):
         self.template, current = (harness.ROOT / "tests" / "golden" / "aws" / "e795e9a.yaml").read_text(), self.template
         stack = self.create(package="WRONG", ImageId="ami-12")
         self.deploy(current, "--disable-rollback", PackageUrl="s3://my-bucket/OLD.deb")
         self.on_node(stack, "cluster health")
 
-    @LONG_ONLY
+    @harness.long_only
     def test_a_new_stack_on_the_volumes_of_a_deleted_one(self):
         """The stack has six nodes: 4 to 6 are launched only after the signal of node 3, and the cluster is not healthy without them."""
         self.template = stack_template.printed(2)
@@ -113,7 +112,7 @@ class TrialTest(unittest.TestCase):
             return instance
         self.account.start_instance = start_behind_a_slow_link
 
-    @LONG_ONLY
+    @harness.long_only
     def test_an_update_stops_at_node_1_while_node_3_of_a_restored_cluster_copies(self):
         """The cluster has never been healthy in this stack, but it serves, so nodes 1 and 2 may no longer signal early."""
         stack = self.create()
@@ -133,7 +132,7 @@ class TrialTest(unittest.TestCase):
         self.assertEqual((stack.status, stack.events[-1]["LogicalResourceId"]), ("UPDATE_FAILED", "Node1"))
         self.assertIs(stack.instance(2), second)
 
-    @LONG_ONLY
+    @harness.long_only
     def test_an_update_for_a_lost_volume_does_not_wait_for_the_copy(self):
         stack = self.create()
         self.write_records_to_copy(stack)
@@ -153,7 +152,7 @@ class TrialTest(unittest.TestCase):
         harness.wait_until(lambda: not stack.instance(2).path("/var/lib/millrace/copying").exists(), "the end of the copy", 90, pause=0.5)
         self.on_node(stack, "cluster health")
 
-    @LONG_ONLY
+    @harness.long_only
     def test_the_steps_after_the_rollback_of_an_upgrade(self):
         stack = self.create()
         self.write_a_record(stack)
@@ -201,11 +200,11 @@ class TrialTest(unittest.TestCase):
             self.assertEqual([node for node in before if stack.instance(node) is not before[node]], replaced)
         self.assertEqual([each["instance-type"] for each in self.account.read("instances").values() if each["runs"]], ["m7i.xlarge"] * 3)
 
-    @LONG_ONLY
+    @harness.long_only
     def test_an_update_fails_and_aws_returns_the_node_to_its_old_state(self):
         self.check_the_steps_after_a_failed_update(returns_failed_resources=True)
 
-    @LONG_ONLY
+    @harness.long_only
     def test_an_update_fails_and_aws_leaves_the_node_alone(self):
         self.check_the_steps_after_a_failed_update(returns_failed_resources=False)
 

@@ -57,7 +57,7 @@ class ConsumerGroupsTest(unittest.TestCase):
         for members in groups:
             members.stop_oldest(crashes=True)
             members.start()
-        for coordinated in groups:
+        for coordinated in groups if harness.LONG else groups[:1]:
             killed = self.kill_coordinator_of(coordinated)
             coordinated.start()
             for members in groups:

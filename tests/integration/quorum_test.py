@@ -26,11 +26,10 @@ class QuorumTest(unittest.TestCase):
         self.writer.check_nothing_is_lost()
         self.cluster.check_one_leader_a_term()
 
-    def test_each_node_is_killed_in_turn(self):
-        for number in (1, 2, 3):
+    def test_the_leader_is_killed(self):
+        for node in self.cluster.nodes_to_fail():
             self.writer.wait_for_progress()
-            self.cluster.lead(number)
-            node = self.cluster.node(number)
+            self.cluster.lead(node.number)
             node.kill()
             self.writer.wait_for_progress()
             node.start()

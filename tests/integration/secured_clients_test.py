@@ -90,6 +90,7 @@ class SecuredClientsTest(harness.NodeTest):
     def test_every_client_with_scram_sha_256(self):
         self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-256"), "SCRAM-SHA-256")
 
+    @harness.long_only
     def test_every_client_with_scram_sha_512(self):
         self.run_all_clients(self.node.sasl, self.login("app", "SCRAM-SHA-512"), "SCRAM-SHA-512")
 

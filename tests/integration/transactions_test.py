@@ -29,7 +29,7 @@ class ExactlyOnceTest(unittest.TestCase):
             copiers.write(ROUND)
             copiers.wait_for(copiers.written - ROUND + 1)
 
-        for node in cluster.nodes:
+        for node in cluster.nodes_to_fail():
             in_the_middle_of_a_round()
             node.kill()
             listed = json.loads(cluster.millrace(cluster.addresses(), "transaction", "list", "-o", "json").stdout)["items"]

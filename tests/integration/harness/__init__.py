@@ -42,6 +42,7 @@ SIMPLE_LOGGING = "-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.
 
 # ./dev soak sets MILLRACE_LONG=1: the tests then run all their rounds, and producers write at full speed.
 LONG = os.environ.get("MILLRACE_LONG") == "1"
+long_only = unittest.skipUnless(LONG, "these cases run only with ./dev soak long")
 
 
 # Below the ports that the kernel gives to outgoing connections: one of those may take the port of a
