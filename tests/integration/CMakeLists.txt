@@ -79,7 +79,7 @@ millrace_process_test(zones SECONDS 80 LOAD 2)
 
 millrace_process_test(stalls SECONDS 600 LOAD 6 LABELS soak long)
 # These build the released version first.
-foreach(name upgrade upgrade_zones upgrade_473dfd9 upgrade_e795e9a upgrade_a8282a1 upgrade_c4d48fc)
+foreach(name upgrade upgrade_zones upgrade_zones_473dfd9 upgrade_473dfd9 upgrade_e795e9a upgrade_a8282a1 upgrade_c4d48fc)
   millrace_process_test(${name} SECONDS 900 LABELS soak upgrades)
   set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT MILLRACE_LONG=1)
 endforeach()

@@ -13,14 +13,11 @@ NEW_ZONE, OLD_ZONE = 1, 3  # zone 2 has a node of each release
 
 @namespaces.required
 class MixedZonesTest(ZonesUnderLoad):
-    def test_the_previous_release(self):
-        self.check_cuts_under_a_controller_of_each_release(released.programs(released.PREVIOUS.short_commit), {NEW_ZONE, OLD_ZONE})
+    old_commit = released.PREVIOUS.short_commit
+    zones_with_leases = {NEW_ZONE, OLD_ZONE}
 
-    def test_a_release_without_leases(self):
-        self.check_cuts_under_a_controller_of_each_release(released.built("473dfd9"), {NEW_ZONE})
-
-    def check_cuts_under_a_controller_of_each_release(self, old_programs, zones_with_leases):
-        cluster = ZoneCluster(self, old_programs)
+    def test_cuts_under_a_controller_of_each_release(self):
+        cluster = ZoneCluster(self, released.programs(self.old_commit))
         self.start(cluster)
         for node in map(cluster.node, (1, 4, 5)):
             node.stop()
@@ -28,9 +25,9 @@ class MixedZonesTest(ZonesUnderLoad):
             node.start()
             cluster.wait_for_replicas("t")
         for zone, controller in ((NEW_ZONE, 1), (NEW_ZONE, 2), (OLD_ZONE, 1), (OLD_ZONE, 3)):
-            self.check_cut(zone, controller, zone in zones_with_leases)
+            self.check_cut(zone, controller)
 
-    def check_cut(self, zone, controller, has_leases):
+    def check_cut(self, zone, controller):
         harness.wait_until(lambda: zone in self.leading_zones(), f"zone {zone} to lead", 60)
         self.cluster.lead(controller)
         self.wait_for_progress()
@@ -39,7 +36,7 @@ class MixedZonesTest(ZonesUnderLoad):
             harness.wait_until(lambda: zone not in self.leading_zones() and time.monotonic() > began + 4 * LEASE_SECONDS, "the other zones to lead")
         last_loss = max([began, *self.lost()]) - began
         print(f"zone {zone}, controller {controller}: acks=1 lost records of the first {last_loss:.1f} s", flush=True)
-        if has_leases:
+        if zone in self.zones_with_leases:
             self.assertLessEqual(last_loss, LEASE_SECONDS)
 
 
