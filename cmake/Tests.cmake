@@ -22,6 +22,9 @@ function(millrace_add_test name)
   endif()
 endfunction()
 
+# The prefix of a process test's command. CPU time limits these tests, so the summary of a run has that of each.
+set(MILLRACE_PRINT_CPU_TIME bash -c [[TIMEFORMAT="CPU seconds: %0U user, %0S system" && time "$@"]] bash)
+
 # millrace_process_test(name SECONDS n [LOAD n] [LONG_SECONDS n] [LABELS ...] [PROGRAMS targets...]): <name>_test.py of
 # the calling folder, which starts its own nodes.
 #   SECONDS       how long it takes beside other tests.
@@ -29,9 +32,7 @@ endfunction()
 #   LONG_SECONDS  adds <name>_long for ./dev soak: the same file with MILLRACE_LONG=1, which runs alone.
 function(millrace_process_test name)
   cmake_parse_arguments(arg "" "SECONDS;LOAD;LONG_SECONDS" "LABELS;PROGRAMS" ${ARGN})
-  # CPU time limits the process tests, so the summary of a run has that of each.
-  set(timed [[TIMEFORMAT="CPU seconds: %0U user, %0S system" && time "$@"]])
-  set(common COMMAND bash -c ${timed} bash ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
+  set(common COMMAND ${MILLRACE_PRINT_CPU_TIME} ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
     PROGRAMS millraced millrace ${arg_PROGRAMS} ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
   # Every wait in a test has its own limit, with a better message: this timeout only ends a test that hangs.
   math(EXPR timeout "180 + 4 * ${arg_SECONDS}")

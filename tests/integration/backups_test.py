@@ -13,12 +13,9 @@ from harness import acked_writers, s3_server, tiers
 from harness.acked_writers import AckedWriters
 from harness.copiers import Copiers
 from harness.quorum_cluster import QuorumCluster
+from harness.tiers import lines
 
 BLOCKS = re.findall(r"```console\n(.*?)```", (harness.ROOT / "docs/operations/backup.md").read_text(), re.DOTALL)
-
-
-def lines(first, end):
-    return "".join(f"{number}\n" for number in range(first, end))
 
 
 def corrupting_first_reads():

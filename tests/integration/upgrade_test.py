@@ -23,10 +23,6 @@ def stamp_of(node: harness.Node) -> str:
     return (node.data / "program-version").read_text().strip()
 
 
-def numbers(first: int, end: int) -> str:
-    return "".join(f"{number}\n" for number in range(first, end))
-
-
 class RollbackTest(UpgradeCase):
     old_commit = released.PREVIOUS.short_commit
 
@@ -40,18 +36,18 @@ class RollbackTest(UpgradeCase):
     def restart(self, node: harness.Node, programs: pathlib.Path, kill: bool = False) -> None:
         """After the restart, the cluster reads the objects of all earlier steps, and adds its own."""
         super().restart(node, programs, kill)
-        node.millrace("produce", "archive", stdin=numbers(self.archived, self.archived + ARCHIVED_RECORDS))
+        node.millrace("produce", "archive", stdin=tiers.lines(self.archived, self.archived + ARCHIVED_RECORDS))
         self.archived += ARCHIVED_RECORDS
         self.backups.append((self.millrace("backup", "now", "-o", "name").stdout.strip(), self.archived))
         self.millrace("backup", "verify", "--records")
-        self.assertEqual(self.millrace("consume", "archive", "--exit-at-end").stdout, numbers(0, self.archived))
+        self.assertEqual(self.millrace("consume", "archive", "--exit-at-end").stdout, tiers.lines(0, self.archived))
 
     def check_backups(self) -> None:
         tiers.wait_until_only_uploaded(self.cluster.nodes, "archive")
-        self.assertEqual(self.millrace("consume", "archive", "--exit-at-end").stdout, numbers(0, self.archived))
+        self.assertEqual(self.millrace("consume", "archive", "--exit-at-end").stdout, tiers.lines(0, self.archived))
         for time, records in self.backups:
             self.millrace("topic", "restore", "archive", "--at", time, "--as", f"archive-{records}", "--no-offsets")
-            self.assertEqual(self.millrace("consume", f"archive-{records}", "--exit-at-end").stdout, numbers(0, records))
+            self.assertEqual(self.millrace("consume", f"archive-{records}", "--exit-at-end").stdout, tiers.lines(0, records))
 
     def test_a_cluster_goes_forward_back_and_forward_again(self) -> None:
         self.start_with_bucket()

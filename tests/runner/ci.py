@@ -83,6 +83,16 @@ def remaining_suite(tests: list[Test], report: Report) -> Suite:
                  tsan=[test for test in tests if needs_tsan and test.has("threads")], has_lint=True)
 
 
+@dataclasses.dataclass(frozen=True)
+class TestStage:
+    """Tests that run when their build has ended."""
+
+    name: str
+    preset: str
+    tests: list[Test]
+    built: Future[bool]
+
+
 class SuiteRun:
     """Runs a suite on three threads.
 
@@ -100,15 +110,15 @@ class SuiteRun:
     def build(self, name: str, preset: str, tests: list[Test]) -> bool:
         return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), self.background.run))
 
-    def run_when_built(self, name: str, built: Future[bool], preset: str, tests: list[Test], *, is_timed: bool = False) -> None:
-        if not tests:
+    def run_when_built(self, stage: TestStage, *, is_timed: bool = False) -> None:
+        if not stage.tests:
             return
-        if not built.result():
-            self.report.skip(name, "the build failed")
+        if not stage.built.result():
+            self.report.skip(stage.name, "the build failed")
         elif is_timed:
-            self.report.stage(name, lambda: ctest.run(self.report, preset, tests, commands.CORES))
+            self.report.stage(stage.name, lambda: ctest.run(self.report, stage.preset, stage.tests, commands.CORES))
         else:
-            self.report.stage(name, lambda: ctest.run_in_background(self.report, preset, tests, self.background))
+            self.report.stage(stage.name, lambda: ctest.run_in_background(self.report, stage.preset, stage.tests, self.background))
 
     def run(self) -> None:
         with ThreadPoolExecutor(1) as builder, ThreadPoolExecutor(1) as checker:
@@ -129,22 +139,23 @@ class SuiteRun:
         asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan)
         checks = [checker.submit(self.report.stage, "lint", lambda: lint(self.report, runner=self.background.run))] if suite.has_lint else []
         checks += [
-            checker.submit(self.run_when_built, "simulators and unit tests", release, "release", self.computing_tests),
-            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", asan, "asan", suite.asan),
+            checker.submit(self.run_when_built, TestStage("simulators and unit tests", "release", self.computing_tests, release)),
+            checker.submit(self.run_when_built, TestStage("unit tests and fuzzers with ASan and UBSan", "asan", suite.asan, asan)),
         ]
         clients.result()
         self.report.stage("prepare the Java programs", lambda: prepare_java(self.report))
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
 
         # Unit tests with timeouts run in the background phase if they are built by now, and otherwise when nothing else runs.
-        timed = [("unit tests with threads", release, "release", self.timed_tests), ("unit tests with TSan", tsan, "tsan", suite.tsan)]
-        while timed and timed[0][1].done():
-            self.run_when_built(*timed.pop(0), is_timed=True)
+        timed = [TestStage("unit tests with threads", "release", self.timed_tests, release),
+                 TestStage("unit tests with TSan", "tsan", suite.tsan, tsan)]
+        while timed and timed[0].built.done():
+            self.run_when_built(timed.pop(0), is_timed=True)
         self.background.end()
         for job in (release, tsan, asan, *checks):
             job.result()
         for stage in timed:
-            self.run_when_built(*stage, is_timed=True)
+            self.run_when_built(stage, is_timed=True)
 
 
 def run_named(report: Report, tests: list[Test]) -> None:

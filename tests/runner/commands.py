@@ -122,6 +122,6 @@ def cancel() -> None:
         _interrupt(process)
 
 
-def build(preset: str, targets: Iterable[str], runner: Runner = run) -> bool:
+def build(preset: str, targets: Iterable[str], runner: Runner | None = None) -> bool:
     names = sorted(set(targets))
-    return not names or runner(["./dev", "build", preset, *names], say)
+    return not names or (runner or run)(["./dev", "build", preset, *names], say)

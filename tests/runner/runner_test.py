@@ -131,8 +131,8 @@ class SuiteRunTest(ReportTest):
             ran.extend((preset, test.name, background is not None) for test in tests)
             return True
 
-        with (mock.patch.object(commands, "run", run_command), mock.patch.object(commands.build, "__defaults__", (run_command,)),
-              mock.patch.multiple(commands.Background, run=run_in_background, end=lambda _: has_ended.set()), mock.patch.object(ctest, "run", run)):
+        with (mock.patch.object(commands, "run", run_command), mock.patch.object(ctest, "run", run),
+              mock.patch.multiple(commands.Background, run=run_in_background, end=lambda _: has_ended.set())):
             ci.SuiteRun(self.report, suite).run()
         return ran
 

@@ -24,9 +24,13 @@ def files_changed_since(root: pathlib.Path, commit: str, *diff_options: str) -> 
     return sorted(set((changed + untracked).split("\0")) - {""})
 
 
+def base_name() -> str:
+    return os.environ.get(BASE_VARIABLE, "").strip()
+
+
 def named_base(root: pathlib.Path) -> str | None:
     """The newest commit that HEAD shares with the one in BASE_VARIABLE; None if that is unset. Exits if there is none."""
-    name = os.environ.get(BASE_VARIABLE, "").strip()
+    name = base_name()
     if not name:
         return None
     shared = git(root, "merge-base", "--end-of-options", name, "HEAD")
@@ -55,5 +59,4 @@ def recent_files(root: pathlib.Path) -> list[str] | None:
 
 def describe_recent() -> str:
     """What counts as recent, as the end of a sentence."""
-    name = os.environ.get(BASE_VARIABLE, "").strip()
-    return f"since {name}" if name else f"since {RECENT_HOURS} hours before the newest commit"
+    return f"since {base_name()}" if base_name() else f"since {RECENT_HOURS} hours before the newest commit"

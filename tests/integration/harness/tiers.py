@@ -12,6 +12,11 @@ TOPIC = {"remote_storage_enable": "true", "local_retention_ms": "500"}
 FETCHED_BYTES = "kafka_server_brokertopicmetrics_remotefetchbytes_total"
 
 
+def lines(first: int, end: int) -> str:
+    """Numbered records, as `millrace produce` reads them and `millrace consume` prints them."""
+    return "".join(f"{number}\n" for number in range(first, end))
+
+
 def add_bucket(test, nodes):
     """Returns the S3 server. With MILLRACE_S3_ENDPOINT, the nodes use that one instead, with the keys in the environment."""
     server = test.enterContext(s3_server.S3Server(test.enterContext(tempfile.TemporaryDirectory())))
