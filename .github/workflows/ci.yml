@@ -18,16 +18,20 @@ jobs:
         with:
           fetch-depth: 0 # lint and the release tests compare with released commits
           persist-credentials: false
-      # A push is compared with the last commit that has passed, so that a finding fails every run until it is fixed. If there is
-      # none, or a forced push has removed it, the twelve hours before the newest commit apply.
+      # A push is compared with its newest ancestor that has passed, or else with the last release, so that a finding fails every
+      # run until it is fixed.
       - name: Choose the changes to check
         env:
           BASE: ${{ github.event.pull_request.base.sha }}
           GH_TOKEN: ${{ github.token }}
         run: |
-          [ -n "$BASE" ] ||
-            BASE=$(gh run list --workflow ci.yml --branch main --event push --status success --limit 1 --json headSha --jq '.[].headSha')
-          if git merge-base "$BASE" HEAD; then echo "MILLRACE_CHANGES_SINCE=$BASE" >>"$GITHUB_ENV"; fi
+          if [ -z "$BASE" ]; then
+            passed=$(gh run list --workflow ci.yml --branch main --event push --status success --limit 100 --json headSha --jq '.[].headSha')
+            for BASE in $passed $(awk 'END { print $2 }' tests/golden/release/releases.txt); do
+              if git merge-base --is-ancestor "$BASE" HEAD; then break; fi
+            done
+          fi
+          echo "MILLRACE_CHANGES_SINCE=$BASE" >>"$GITHUB_ENV"
       # ccache's objects, the sources that have passed lint, and the Kafka clients. All are found by their content, so the
       # newest cache is safe for any commit. A saved cache cannot be changed, so each run has a key of its own.
       - uses: actions/cache/restore@v4

@@ -68,8 +68,8 @@ class ReplicationTest(unittest.TestCase):
         self.assertLess(max(silences.values()), SILENCE_SECONDS)
         self.cluster.check_one_leader_a_term()
 
-    def test_a_node_is_killed_and_then_all_at_once(self):
-        for node in self.cluster.nodes_to_fail():
+    def test_nodes_are_killed_one_by_one_and_all_at_once(self):
+        for node in self.cluster.nodes_to_fail(2):
             self.assertNotEqual(self.led_by(node.number), [], f"node {node.number} leads nothing")
             with self.fault("killed", node):
                 node.kill()

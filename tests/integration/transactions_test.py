@@ -29,6 +29,9 @@ class ExactlyOnceTest(unittest.TestCase):
             copiers.write(ROUND)
             copiers.wait_for(copiers.written - ROUND + 1)
 
+        # CI kills only the quorum's leader, so that has to be a coordinator with transactions.
+        busiest = max(cluster.items(cluster.addresses(), "topic", "offsets", "__transaction_state"), key=lambda each: each["log_end"])
+        cluster.lead(cluster.partitions("__transaction_state")[busiest["partition"]]["leader_id"])
         for node in cluster.nodes_to_fail():
             in_the_middle_of_a_round()
             node.kill()
