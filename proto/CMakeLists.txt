@@ -57,9 +57,8 @@ else()
   target_link_libraries(millrace_kafka_records INTERFACE millrace_base)
 endif()
 
-# Entries of the metadata log, and commands between nodes; only controller/metadata/codec.cc and
-# controller/metadata/command_codec.cc include the generated headers. Frames of replication; only
-# node/replication/frame_codec.cc does. Reports for the console; only node/console/report_codec.cc does.
+# Entries of the metadata log, commands and frames between nodes, reports and objects in the bucket. tests/tidy/rules.py names
+# the codecs that may include the generated headers.
 set(metadata_folder ${CMAKE_BINARY_DIR}/generated)
 file(MAKE_DIRECTORY ${metadata_folder}/proto)
 foreach(stem metadata command replication console console_records tier)

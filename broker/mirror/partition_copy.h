@@ -9,7 +9,7 @@
 #include "broker/mirror/copy_progress.h"
 #include "broker/mirror/partition_promotion.h"
 #include "broker/mirror/source_batches.h"
-#include "controller/metadata/mirror_commands.h"
+#include "controller/metadata/subjects/mirrors.h"
 #include "proto/kafka/messages/fetch.h"
 #include "proto/kafka/messages/metadata.h"
 

@@ -7,7 +7,7 @@
 
 #include "broker/mirror/copied_settings.h"
 #include "broker/mirror/source_client.h"
-#include "controller/metadata/mirror_commands.h"
+#include "controller/metadata/subjects/mirrors.h"
 #include "proto/kafka/messages/describe_acls.h"
 #include "proto/kafka/messages/describe_configs.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/replication/leader_and_isr.h"
-#include "controller/metadata/tier.h"
+#include "controller/metadata/subjects/tiers.h"
 #include "storage/log/log_config.h"
 
 namespace millrace::broker {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "base/clock.h"
-#include "controller/metadata/tier.h"
+#include "controller/metadata/subjects/tiers.h"
 #include "storage/log/log.h"
 #include "storage/log/retention.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "broker/remote/tier_cache.h"
-#include "controller/metadata/tier.h"
+#include "controller/metadata/subjects/tiers.h"
 
 namespace millrace::broker {
 

@@ -10,6 +10,7 @@
 #include "controller/metadata/leadership.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/metadata/snapshot.h"
+#include "controller/metadata/subjects/image_change.h"
 
 namespace millrace::controller {
 
@@ -42,10 +43,6 @@ class ImageBuilder {
   }
 
  private:
-  static Status misfit(const std::string& what) {
-    return fail(ErrorCode::kCorrupt, "metadata record does not fit: " + what);
-  }
-
   /// When it happened: at this entry, or as the snapshot remembers it.
   Result<Offset> moment(const std::optional<Offset>& since) {
     if (since.has_value() != in_snapshot_ || (since && *since >= image_->end_offset_)) {
@@ -144,8 +141,7 @@ class ImageBuilder {
     auto new_ids = std::make_shared<MetadataImage::ById>(*ids);
     new_ids->erase(record.id);
     ids = std::move(new_ids);
-    for (std::int32_t index = 0; std::cmp_less(index, topic->partitions.size()); ++index)
-      remove_tier({record.id, PartitionIndex(index)});
+    remove_tiers_of(*topic, change_);
     replace(hash_of(*topic), 0);
     --image_->topic_count_;
     image_->partition_count_ -= topic->partitions.size();
@@ -161,7 +157,7 @@ class ImageBuilder {
       configs.emplace(record.name, *record.value);
       replace(0, hash_of_group_config(record.group, record.name, *record.value));
     }
-    auto& groups = own(image_->group_configs_);
+    auto& groups = change_.own(image_->group_configs_);
     groups.erase(record.group);
     if (!configs.empty()) groups.insert({record.group, std::move(configs)});
   }
@@ -252,130 +248,13 @@ class ImageBuilder {
     return {};
   }
 
-  Status apply_one(const AclRecord& record) {
-    auto& acls = own(image_->acls_);
-    const bool is_changed = record.is_removed ? acls.erase(record.acl) : acls.insert(record.acl);
-    if (!is_changed) return misfit("an added ACL exists already, or a removed ACL does not");
-    if (record.is_removed) {
-      replace(hash_of(record.acl), 0);
-    } else {
-      replace(0, hash_of(record.acl));
-    }
-    return {};
+  template <OfSubject Record>
+  Status apply_one(const Record& record) {
+    return Record::kKind.apply(record, change_);
   }
 
-  Status apply_one(const ScramRecord& record) {
-    if (!std::exchange(image_->had_scram_credentials_, true)) replace(0, hash_of_past_users());
-    if (record == ScramRecord()) return {};
-    auto& credentials = own(image_->scram_credentials_);
-    if (const auto old = credentials.find(record.id); old != credentials.end()) {
-      replace(hash_of(old->first, old->second), 0);
-      credentials.erase(record.id);
-    } else if (!record.credential) {
-      return misfit("a removed SCRAM credential does not exist");
-    }
-    if (!record.credential) return {};
-    replace(0, hash_of(record.id, *record.credential));
-    credentials.insert({record.id, *record.credential});
-    return {};
-  }
-
-  Status apply_one(const QuotaRecord& record) {
-    auto& quotas = own(image_->quotas_);
-    if (const auto old = quotas.find(record.id); old != quotas.end()) {
-      replace(hash_of(old->first, old->second), 0);
-      quotas.erase(record.id);
-    } else if (!record.value) {
-      return misfit("a removed quota does not exist");
-    }
-    if (!record.value) return {};
-    replace(0, hash_of(record.id, *record.value));
-    quotas.insert({record.id, *record.value});
-    return {};
-  }
-
-  Status apply_one(const MirrorRecord& record) {
-    auto& mirrors = own(image_->mirrors_);
-    if (const auto old = mirrors.extract(record.name)) {
-      replace(hash_of(record.name, old.mapped()), 0);
-    } else if (!record.mirror) {
-      return misfit("a deleted mirror does not exist");
-    }
-    if (!record.mirror) return {};
-    replace(0, hash_of(record.name, *record.mirror));
-    mirrors.emplace(record.name, *record.mirror);
-    return {};
-  }
-
-  Status apply_one(const MirroredTopicRecord& record) {
-    auto* topic = find(record.id);
-    if (topic == nullptr || topic->partitions.size() < record.state.partitions.size() ||
-        (record.state.is_read_only() && topic->partitions.size() != record.state.partitions.size()))
-      return misfit("the mirror state of topic id " + record.id.to_string());
-    replace(topic->mirrored ? hash_of(record.id, *topic->mirrored) : 0,
-            hash_of(record.id, record.state));
-    topic->mirrored = record.state;
-    return {};
-  }
-
-  Status apply_one(const BackupRecord& record) {
-    replace(0, own(image_->backups_).apply(record));
-    return {};
-  }
-
-  Status apply_one(const TierStoreRecord& record) {
-    if (image_->tier_store_.is_zero() == record.id.is_zero())
-      return misfit("a second or empty store id");
-    record.id.is_zero() ? replace(hash_of(TierStoreRecord{image_->tier_store_}), 0)
-                        : replace(0, hash_of(record));
-    image_->tier_store_ = record.id;
-    return {};
-  }
-
-  Status apply_one(const TierRecord& record) {
-    // Not find(), after which the topic would count as changed.
-    const auto changed = changed_.find(record.id.topic_id);
-    const Topic* const topic =
-        changed != changed_.end() ? &changed->second : image_->topic(record.id.topic_id);
-    if (topic == nullptr ||
-        static_cast<std::size_t>(record.id.partition.value()) >= topic->partitions.size())
-      return misfit("the tier of an unknown partition");
-    remove_tier(record.id);
-    if (!record.state) return {};
-    replace(0, hash_of(record.id, *record.state));
-    own(image_->tiers_).insert({record.id, *record.state});
-    return {};
-  }
-
-  void remove_tier(const TopicPartitionId& id) {
-    const TierState* const state = image_->tier(id);
-    if (state == nullptr) return;
-    replace(hash_of(id, *state), 0);
-    own(image_->tiers_).erase(id);
-  }
-
-  /// The list, to change: a copy for this image the first time.
-  template <class List>
-  List& own(std::shared_ptr<const List>& list) {
-    auto& mine = own_[&list];
-    if (mine == nullptr) {
-      auto copy = std::make_shared<List>(*list);
-      mine = copy;
-      list = std::move(copy);
-    }
-    // Made by this builder and not published yet.
-    return const_cast<List&>(*list);
-  }
-
-  /// Keeps the state hash: one item for another, or 0 for none.
-  void replace(std::uint64_t before, std::uint64_t after) { image_->items_hash_ += after - before; }
-
-  /// The topic, to change; nullptr when there is none.
-  Topic* find(const TopicId& id) {
-    if (const auto found = changed_.find(id); found != changed_.end()) return &found->second;
-    const auto* topic = image_->topic(id);
-    return topic == nullptr ? nullptr : &changed_.emplace(id, *topic).first->second;
-  }
+  void replace(std::uint64_t before, std::uint64_t after) { change_.replace_hash(before, after); }
+  Topic* find(const TopicId& id) { return change_.topic_to_change(id); }
 
   void store(const std::shared_ptr<const Topic>& topic) {
     put(image_->by_name_[MetadataImage::bucket_of(topic->name)], topic->name, topic);
@@ -401,7 +280,8 @@ class ImageBuilder {
   std::shared_ptr<MetadataImage> image_;
   bool in_snapshot_ = false;
   std::map<TopicId, Topic> changed_;
-  std::map<const void*, std::shared_ptr<const void>> own_;
+  std::map<const void*, std::shared_ptr<const void>> own_;  // buckets
+  ImageChange change_{*image_, changed_};
 };
 
 Result<ImagePtr> apply_records(const MetadataImage& base, const MetadataTransaction& records) {

@@ -7,11 +7,7 @@
 #include <limits>
 
 #include "base/check.h"
-#include "controller/metadata/entries/backups.h"
-#include "controller/metadata/entries/mirrors.h"
 #include "controller/metadata/entries/parts.h"
-#include "controller/metadata/entries/quotas.h"
-#include "controller/metadata/entries/tiers.h"
 #include "controller/metadata/reassignment.h"
 #include "controller/metadata/version_feature.h"
 #include "proto/metadata.pb.h"
@@ -22,7 +18,6 @@ namespace {
 namespace pb = millrace::metadata::v1;
 using entries::bytes_of;
 using entries::check_known;
-using entries::choice_of;
 using entries::corrupt;
 using entries::unknown_field;
 using entries::uuid_of;
@@ -125,35 +120,6 @@ void fill(const RemoveBrokerRecord& from, pb::Record& to) {
   to.mutable_remove_broker()->set_id(from.id.value());
 }
 
-void fill(const AclRecord& from, pb::Record& to) {
-  entries::fill_acl(from.acl, *to.mutable_acl());
-  to.mutable_acl()->set_removed(from.is_removed);
-}
-
-void fill(const MirrorRecord& from, pb::Record& to) {
-  entries::fill_mirror(from, *to.mutable_mirror());
-}
-
-void fill(const MirroredTopicRecord& from, pb::Record& to) {
-  entries::fill_mirrored_topic(from, *to.mutable_mirrored_topic());
-}
-
-void fill(const QuotaRecord& from, pb::Record& to) {
-  entries::fill_quota(from, *to.mutable_quota());
-}
-
-void fill(const TierStoreRecord& from, pb::Record& to) {
-  to.mutable_tier_store()->set_id(bytes_of(from.id));
-}
-
-void fill(const TierRecord& from, pb::Record& to) {
-  entries::fill_tier(from, *to.mutable_tier());
-}
-
-void fill(const BackupRecord& from, pb::Record& to) {
-  entries::fill_backup_item(from, *to.mutable_backup_item());
-}
-
 void fill(const CommandRecord& from, pb::Record& to) {
   to.mutable_command()->set_id(bytes_of(from.id));
   to.mutable_command()->set_result(from.result);
@@ -163,51 +129,56 @@ void fill(const HistoryRecord& from, pb::Record& to) {
   to.mutable_history()->set_id(bytes_of(from.id));
 }
 
-void fill(const ScramRecord& from, pb::Record& to) {
-  auto& scram = *to.mutable_scram_credential();
-  scram.set_user(from.id.user);
-  scram.set_mechanism(static_cast<std::uint32_t>(from.id.mechanism));
-  if (!from.credential) return;
-  scram.set_iterations(static_cast<std::uint32_t>(from.credential->iterations));
-  scram.set_salt(from.credential->salt);
-  scram.set_stored_key(from.credential->stored_key);
-  scram.set_server_key(from.credential->server_key);
+template <OfSubject Record>
+void fill(const Record& from, pb::Record& to) {
+  Record::kKind.encode(from, to);
 }
 
-/// The lowest version that knows the record.
-std::uint32_t version_of(const MetadataRecord& record) {
-  if (std::holds_alternative<AclRecord>(record) || std::holds_alternative<ScramRecord>(record))
-    return kSecurityVersion;
-  if (std::holds_alternative<MirrorRecord>(record) ||
-      std::holds_alternative<MirroredTopicRecord>(record))
-    return kMirrorsVersion;
-  if (std::holds_alternative<TierStoreRecord>(record) ||
-      std::holds_alternative<TierRecord>(record) || std::holds_alternative<BackupRecord>(record))
-    return kTierVersion;
-  if (std::holds_alternative<QuotaRecord>(record)) return kQuotasVersion;
-  if (std::holds_alternative<CommandRecord>(record) ||
-      std::holds_alternative<HistoryRecord>(record))
-    return kZoneFaultsVersion;
-  const auto* cluster = std::get_if<ClusterRecord>(&record);
-  if (cluster != nullptr && !cluster->text.empty()) return kTextClusterIdVersion;
-  const auto* config = std::get_if<ConfigRecord>(&record);
-  if (config != nullptr && !config->group.empty()) return kConsumerGroupsVersion;
-  if (config != nullptr && config->broker != kNoNode) return 2;
-  const auto* partition = std::get_if<PartitionRecord>(&record);
-  if (partition == nullptr) return 1;
-  const auto& state = partition->state;
+// The lowest version that knows a record. There is no default.
+
+template <OfSubject Record>
+std::int16_t version_of(const Record& record) {
+  return Record::kKind.version(record);
+}
+
+template <class Record>
+  requires OneOf<Record, TopicRecord, RemoveTopicRecord, BrokerRecord, BrokerFenceRecord,
+                 ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord, LeadershipRecord>
+std::int16_t version_of(const Record&) {
+  return 1;
+}
+
+template <OneOf<CommandRecord, HistoryRecord> Record>
+std::int16_t version_of(const Record&) {
+  return kZoneFaultsVersion;
+}
+
+std::int16_t version_of(const ClusterRecord& cluster) {
+  return cluster.text.empty() ? 1 : kTextClusterIdVersion;
+}
+
+std::int16_t version_of(const ConfigRecord& config) {
+  if (!config.group.empty()) return kConsumerGroupsVersion;
+  return config.broker != kNoNode ? 2 : 1;
+}
+
+std::int16_t version_of(const PartitionRecord& partition) {
+  const auto& state = partition.state;
   if (state.throttle != 0) return kReassignmentThrottleVersion;
   return state.elr.empty() && state.min_isr == 1 && !is_reassigning(state) ? 1 : 2;
 }
 
 void fill(const MetadataTransaction& from, pb::Entry& to) {
-  std::uint32_t version = 1;
-  for (const auto& record : from) version = std::max(version, version_of(record));
-  to.set_version(version);
+  std::int16_t version = 1;
   for (const auto& record : from) {
-    auto& added = *to.add_records();
-    std::visit([&](const auto& each) { fill(each, added); }, record);
+    std::visit(
+        [&](const auto& each) {
+          version = std::max(version, version_of(each));
+          fill(each, *to.add_records());
+        },
+        record);
   }
+  to.set_version(static_cast<std::uint32_t>(version));
 }
 
 void fill(const SnapshotHeader& from, pb::SnapshotPart& to) {
@@ -452,31 +423,18 @@ Result<MetadataRecord> read(const pb::RemoveBroker& from) {
   return MetadataRecord(RemoveBrokerRecord{id});
 }
 
-Result<MetadataRecord> read(const pb::Acl& from) {
-  ASSIGN_OR_RETURN(Acl acl, entries::read_acl(from));
-  return MetadataRecord(AclRecord{std::move(acl), from.removed()});
-}
-
-Result<MetadataRecord> read(const pb::ScramCredential& from) {
-  ScramRecord record{{from.user(), {}}, std::nullopt};
-  ASSIGN_OR_RETURN(record.id.mechanism, choice_of(from.mechanism(), ScramMechanism::kSha256,
-                                                  ScramMechanism::kSha512, "SCRAM mechanism"));
-  const bool is_empty =
-      from.salt().empty() && from.stored_key().empty() && from.server_key().empty();
-  if (from.iterations() > static_cast<std::uint32_t>(kScramIterationsMax) ||
-      is_empty != (from.iterations() == 0)) {
-    return corrupt("an incomplete SCRAM credential");
-  }
-  if (from.iterations() == 0) return MetadataRecord(std::move(record));
-  record.credential = ScramCredential{from.salt(), from.stored_key(), from.server_key(),
-                                      static_cast<std::int32_t>(from.iterations())};
-  return MetadataRecord(std::move(record));
-}
-
 template <class Message>
 Result<MetadataRecord> read_known(const Message& from) {
   RETURN_IF_ERROR(check_known(from));
   return read(from);
+}
+
+Result<MetadataRecord> read_subject_record(const pb::Record& from) {
+  std::optional<Result<MetadataRecord>> record;
+  SubjectRecords::for_each([&]<class Record>() {
+    if (Record::kKind.field.number == from.kind_case()) record = Record::kKind.decode(from);
+  });
+  return record ? *std::move(record) : corrupt("a record without content");
 }
 
 Result<MetadataRecord> read_kind(const pb::Record& from) {
@@ -503,30 +461,13 @@ Result<MetadataRecord> read_kind(const pb::Record& from) {
       return read_known(from.remove_broker());
     case pb::Record::kLeadershipChanges:
       return read_known(from.leadership_changes());
-    case pb::Record::kAcl:
-      return read_known(from.acl());
-    case pb::Record::kScramCredential:
-      return read_known(from.scram_credential());
-    case pb::Record::kQuota:
-      return entries::read_quota(from.quota());
-    case pb::Record::kMirror:
-      return entries::read_mirror(from.mirror());
-    case pb::Record::kMirroredTopic:
-      return entries::read_mirrored_topic(from.mirrored_topic());
     case pb::Record::kCommand:
       return read_known(from.command());
     case pb::Record::kHistory:
       return read_known(from.history());
-    case pb::Record::kTierStore:
-      return entries::read_tier_store(from.tier_store());
-    case pb::Record::kTier:
-      return entries::read_tier(from.tier());
-    case pb::Record::kBackupItem:
-      return entries::read_backup_item(from.backup_item());
-    case pb::Record::KIND_NOT_SET:
-      break;
+    default:
+      return read_subject_record(from);
   }
-  return corrupt("a record without content");
 }
 
 Result<MetadataTransaction> read(const pb::Entry& from, std::uint32_t level = kMetadataVersion) {

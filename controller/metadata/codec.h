@@ -9,7 +9,8 @@
 #include "base/result.h"
 #include "controller/metadata/records.h"
 
-/// Metadata as bytes: docs/formats/metadata.md. Only this codec and entries/ know its protobuf.
+/// Metadata as bytes: docs/formats/metadata.md. Only this codec, entries/ and subjects/ know its
+/// protobuf.
 namespace millrace::controller {
 
 /// The newest millrace.version that this program reads. What it writes carries the lowest version

@@ -11,9 +11,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "base/settings/settings.h"
-#include "controller/metadata/backup_commands.h"
-#include "controller/metadata/mirror_commands.h"
 #include "controller/metadata/records.h"
+#include "controller/metadata/subjects/restore_topics.h"
 
 /// What can be asked of the controller, and what it answers: plain values that may travel.
 namespace millrace::controller {
@@ -210,36 +209,6 @@ struct ElectLeaders {
   bool is_unclean = false;
   friend bool operator==(const ElectLeaders&, const ElectLeaders&) = default;
 };
-/// Each by itself. One that is there already is a success, as in Kafka. Sent, like the next two,
-/// only where millrace.version is at least 3.
-struct CreateAcls {
-  std::vector<Acl> acls;
-  friend bool operator==(const CreateAcls&, const CreateAcls&) = default;
-};
-/// Deletes every ACL that fits one of the filters; ItemResult::acls tells which.
-struct DeleteAcls {
-  std::vector<AclFilter> filters;
-  friend bool operator==(const DeleteAcls&, const DeleteAcls&) = default;
-};
-/// Sets a user's credential for one mechanism, or deletes it where there is none.
-struct ScramChange {
-  ScramId id;
-  std::optional<ScramCredential> credential;
-  friend bool operator==(const ScramChange&, const ScramChange&) = default;
-};
-struct AlterScramCredentials {
-  std::vector<ScramChange> changes;
-  /// Done if the cluster never had a credential, and otherwise nothing, which succeeds as well: the
-  /// first users, which several nodes may bring, and bring again after a crash.
-  bool only_first = false;
-  friend bool operator==(const AlterScramCredentials&, const AlterScramCredentials&) = default;
-};
-/// Each entity succeeds or fails by itself. Sent only where millrace.version is at least 4.
-struct AlterQuotas {
-  std::vector<QuotaAlteration> entities;
-  bool validate_only = false;
-  friend bool operator==(const AlterQuotas&, const AlterQuotas&) = default;
-};
 struct AllocateProducerIds {
   NodeId broker;
   BrokerEpoch epoch;
@@ -256,14 +225,14 @@ struct CommandId {
   friend bool operator==(const CommandId&, const CommandId&) = default;
 };
 
+/// A new command belongs to a subject (subjects/subjects.h).
+using CoreCommands = TypeList<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs,
+                              FormCluster, RegisterBroker, UnfenceBroker, AllocateProducerIds,
+                              BrokerHeartbeat, ReportBrokerDeath, UnregisterBroker, UpdateFeatures,
+                              AlterPartitions, MovePartitions, ElectLeaders, ReportUnreadable>;
+
 struct Command {
-  std::variant<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, FormCluster,
-               RegisterBroker, UnfenceBroker, AllocateProducerIds, BrokerHeartbeat,
-               ReportBrokerDeath, UnregisterBroker, UpdateFeatures, AlterPartitions, MovePartitions,
-               ElectLeaders, ReportUnreadable, CreateAcls, DeleteAcls, AlterScramCredentials,
-               AlterMirror, SyncMirror, ReportMirroredPartitions, AlterQuotas, CommitTiers,
-               AlterBackups, ReportOffsetLists, RestoreTopics>
-      body;
+  decltype(CoreCommands() + SubjectCommands())::As<std::variant> body;
   std::optional<CommandId> id{};
   friend bool operator==(const Command&, const Command&) = default;
 };

@@ -91,41 +91,53 @@ bool tells_of_disk(const Command& command) {
   return report != nullptr && !report->scrubbed_in.empty();
 }
 
+std::int16_t version_of_core_command(const Command& command) {
+  const auto* heartbeat = std::get_if<BrokerHeartbeat>(&command.body);
+  if (heartbeat != nullptr && !heartbeat->unreachable.empty()) return kZoneFaultsVersion;
+  const auto* form = std::get_if<FormCluster>(&command.body);
+  if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
+  const auto* const move = std::get_if<MovePartitions>(&command.body);
+  if (move != nullptr && move->throttle) return kReassignmentThrottleVersion;
+  if (alters_group(command) || tells_of_disk(command)) return 3;
+  const auto* unfence = std::get_if<UnfenceBroker>(&command.body);
+  const bool has_losses = unfence != nullptr && !unfence->lost.empty();
+  return has_losses || std::holds_alternative<AlterPartitions>(command.body) ||
+                 std::holds_alternative<MovePartitions>(command.body) ||
+                 std::holds_alternative<ElectLeaders>(command.body) ||
+                 std::holds_alternative<ReportUnreadable>(command.body)
+             ? 2
+             : 1;
+}
+
 /// The lowest version that knows the request.
 std::uint32_t version_of(const Request& request) {
   const auto* command = std::get_if<Command>(&request);
   if (command == nullptr) return 1;
-  const auto* heartbeat = std::get_if<BrokerHeartbeat>(&command->body);
-  if (command->id || (heartbeat != nullptr && !heartbeat->unreachable.empty()))
-    return kZoneFaultsVersion;
-  const auto* form = std::get_if<FormCluster>(&command->body);
-  if (form != nullptr && !form->text.empty()) return kTextClusterIdVersion;
-  if (std::holds_alternative<AlterMirror>(command->body) ||
-      std::holds_alternative<SyncMirror>(command->body) ||
-      std::holds_alternative<ReportMirroredPartitions>(command->body))
-    return kMirrorsVersion;
-  if (std::holds_alternative<CommitTiers>(command->body) ||
-      std::holds_alternative<AlterBackups>(command->body) ||
-      std::holds_alternative<ReportOffsetLists>(command->body) ||
-      std::holds_alternative<RestoreTopics>(command->body))
-    return kTierVersion;
-  if (std::holds_alternative<AlterQuotas>(command->body)) return kQuotasVersion;
-  const auto* const move = std::get_if<MovePartitions>(&command->body);
-  if (move != nullptr && move->throttle) return kReassignmentThrottleVersion;
-  if (std::holds_alternative<CreateAcls>(command->body) ||
-      std::holds_alternative<DeleteAcls>(command->body) ||
-      std::holds_alternative<AlterScramCredentials>(command->body) || alters_group(*command) ||
-      tells_of_disk(*command)) {
-    return 3;
+  const std::int16_t version = std::visit(
+      [&]<class Body>(const Body& body) {
+        if constexpr (OfSubject<Body>) return Body::kKind.version(body);
+        return version_of_core_command(*command);
+      },
+      command->body);
+  return static_cast<std::uint32_t>(command->id ? std::max(version, kZoneFaultsVersion) : version);
+}
+
+template <class Body>
+void fill_body(const Body& body, pb::Request& message) {
+  if constexpr (OfSubject<Body>) {
+    Body::kKind.encode(body, message);
+  } else {
+    commands::fill(body, message);
   }
-  const auto* unfence = std::get_if<UnfenceBroker>(&command->body);
-  const bool has_losses = unfence != nullptr && !unfence->lost.empty();
-  return has_losses || std::holds_alternative<AlterPartitions>(command->body) ||
-                 std::holds_alternative<MovePartitions>(command->body) ||
-                 std::holds_alternative<ElectLeaders>(command->body) ||
-                 std::holds_alternative<ReportUnreadable>(command->body)
-             ? 2
-             : 1;
+}
+
+Result<Request> read_subject_command(const pb::Request& message) {
+  std::optional<Result<Request>> request;
+  SubjectCommands::for_each([&]<class Body>() {
+    if (Body::kKind.field.number == message.body_case())
+      request = request_of<Command>(Body::kKind.decode(message));
+  });
+  return request ? *std::move(request) : malformed("it has no content");
 }
 
 Result<Request> read_request_body(const pb::Request& message) {
@@ -162,28 +174,6 @@ Result<Request> read_request_body(const pb::Request& message) {
       return request_of<Command>(commands::read_elect_leaders(message));
     case pb::Request::kReportUnreadable:
       return request_of<Command>(commands::read_report_unreadable(message));
-    case pb::Request::kCreateAcls:
-      return request_of<Command>(commands::read_create_acls(message));
-    case pb::Request::kDeleteAcls:
-      return request_of<Command>(commands::read_delete_acls(message));
-    case pb::Request::kAlterScramCredentials:
-      return request_of<Command>(commands::read_alter_scram_credentials(message));
-    case pb::Request::kAlterQuotas:
-      return request_of<Command>(commands::read_alter_quotas(message));
-    case pb::Request::kAlterMirror:
-      return request_of<Command>(commands::read_alter_mirror(message));
-    case pb::Request::kSyncMirror:
-      return request_of<Command>(commands::read_sync_mirror(message));
-    case pb::Request::kReportMirroredPartitions:
-      return request_of<Command>(commands::read_report_mirrored_partitions(message));
-    case pb::Request::kCommitTiers:
-      return request_of<Command>(commands::read_commit_tiers(message));
-    case pb::Request::kAlterBackups:
-      return request_of<Command>(commands::read_alter_backups(message));
-    case pb::Request::kReportOffsetLists:
-      return request_of<Command>(commands::read_report_offset_lists(message));
-    case pb::Request::kRestoreTopics:
-      return request_of<Command>(commands::read_restore_topics(message));
     case pb::Request::kDescribeQuorum:
       return request_of<QuorumCommand>(commands::read_describe_quorum(message));
     case pb::Request::kAddVoter:
@@ -192,10 +182,9 @@ Result<Request> read_request_body(const pb::Request& message) {
       return request_of<QuorumCommand>(commands::read_remove_voter(message));
     case pb::Request::kTransferLeadership:
       return request_of<QuorumCommand>(commands::read_transfer_leadership(message));
-    case pb::Request::BODY_NOT_SET:
-      break;
+    default:
+      return read_subject_command(message);
   }
-  return malformed("it has no content");
 }
 
 }  // namespace
@@ -208,8 +197,8 @@ SharedBytes encode(const Request& request) {
     if (command->id->retry_from != kNoOffset)
       message.set_retry_from(command->id->retry_from.value());
   }
-  const auto fill_body = [&](const auto& body) { commands::fill(body, message); };
-  std::visit([&](const auto& kind) { std::visit(fill_body, kind.body); }, request);
+  const auto fill = [&](const auto& body) { fill_body(body, message); };
+  std::visit([&](const auto& kind) { std::visit(fill, kind.body); }, request);
   return serialize(message);
 }
 

@@ -10,11 +10,8 @@
 /// fields in proto/command.proto; bytes are judged wholly before anything of them is used.
 namespace millrace::controller {
 
-/// The newest form that this program reads. It writes the lowest that knows the message: 2 for
-/// AlterPartitions and its answer; 3 for ACLs, SCRAM credentials and settings of groups, which only
-/// nodes at that millrace.version exchange; 4 for mirrors and for FormCluster with a text cluster
-/// id; 5 for commands with an id and heartbeats with unreachable nodes; else 1.
-inline constexpr std::uint32_t kCommandVersion = 5;
+/// The newest form that this program reads. It writes the lowest that knows the message.
+inline constexpr auto kCommandVersion = static_cast<std::uint32_t>(kOwnVersions.max);
 /// Largest message; more is refused before it is parsed.
 inline constexpr std::size_t kCommandBytesMax = 64 << 20;
 

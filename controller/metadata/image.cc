@@ -109,21 +109,21 @@ bool Topic::is_backed_up() const {
 }
 
 bool MetadataImage::is_trimmed(const TopicId& topic) const {
-  for (auto next = tiers_->lower_bound({topic, PartitionIndex(0)});
-       next != tiers_->end() && next->first.topic_id == topic; ++next) {
+  for (auto next = tiers().lower_bound({topic, PartitionIndex(0)});
+       next != tiers().end() && next->first.topic_id == topic; ++next) {
     if (next->second.is_trimmed) return true;
   }
   return false;
 }
 
 const TierState* MetadataImage::tier(const TopicPartitionId& id) const {
-  const auto found = tiers_->find(id);
-  return found == tiers_->end() ? nullptr : &found->second;
+  const auto found = tiers().find(id);
+  return found == tiers().end() ? nullptr : &found->second;
 }
 
 const Mirror* MetadataImage::mirror(const std::string& name) const {
-  const auto found = mirrors_->find(name);
-  return found == mirrors_->end() ? nullptr : &found->second;
+  const auto found = mirrors()->find(name);
+  return found == mirrors()->end() ? nullptr : &found->second;
 }
 
 std::vector<const Topic*> MetadataImage::topics_of_mirror(const std::string& name) const {
@@ -196,8 +196,8 @@ std::string MetadataImage::describe() const {
   }
   for (const auto& [name, level] : features_) text += fmt::format("feature {} {}\n", name, level);
   // No names: /debug/state shows this text without a login.
-  if (!acls_->empty() || !scram_credentials_->empty())
-    text += fmt::format("acls {} credentials {}\n", acls_->size(), scram_credentials_->size());
+  if (!acls()->empty() || !scram_credentials()->empty())
+    text += fmt::format("acls {} credentials {}\n", acls()->size(), scram_credentials()->size());
   for (const auto& [id, broker] : brokers_) {
     text += fmt::format("broker {} epoch {} incarnation {}{}{}", id.value(), broker.epoch.value(),
                         broker.incarnation.to_string(), broker.rack.empty() ? "" : " rack ",

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "base/cluster_id.h"
@@ -53,8 +54,6 @@ struct Broker {
 };
 
 using GroupConfigs = SharedMap<std::string, SettingMap>;  // by group; none is empty
-using ScramCredentials = SharedMap<ScramId, ScramCredential>;
-using Mirrors = std::map<std::string, Mirror>;  // by name
 
 /// One topic in two images; null in the image that lacks it.
 struct TopicChange {
@@ -101,32 +100,41 @@ class MetadataImage {
   /// The finalised level of millrace.version; 1 where the log says nothing of it.
   [[nodiscard]] std::int16_t version_level() const;
 
-  /// Never null. Images share what did not change, so another pointer means another list.
-  [[nodiscard]] const std::shared_ptr<const Acls>& acls() const { return acls_; }
-  [[nodiscard]] const std::shared_ptr<const ScramCredentials>& scram_credentials() const {
-    return scram_credentials_;
+  /// The part of the image that belongs to one of the Subjects. The functions below it are short
+  /// forms.
+  template <class Subject>
+  [[nodiscard]] const Subject& subject() const {
+    return std::get<Subject>(subjects_);
   }
-  /// Whether there ever was a credential: the first users of a cluster come once.
-  [[nodiscard]] bool had_scram_credentials() const { return had_scram_credentials_; }
 
-  /// Never null. Another pointer means that a quota has changed.
-  [[nodiscard]] const std::shared_ptr<const Quotas>& quotas() const { return quotas_; }
+  [[nodiscard]] const std::shared_ptr<const Acls>& acls() const {
+    return subject<AclsImage>().acls;
+  }
+  [[nodiscard]] const std::shared_ptr<const ScramCredentials>& scram_credentials() const {
+    return subject<CredentialsImage>().credentials;
+  }
+  [[nodiscard]] bool had_scram_credentials() const {
+    return subject<CredentialsImage>().had_credentials;
+  }
+  [[nodiscard]] const std::shared_ptr<const Quotas>& quotas() const {
+    return subject<QuotasImage>().quotas;
+  }
 
-  /// Never null. Another pointer means that a mirror has changed.
-  [[nodiscard]] const std::shared_ptr<const Mirrors>& mirrors() const { return mirrors_; }
+  [[nodiscard]] const std::shared_ptr<const Mirrors>& mirrors() const {
+    return subject<MirrorsImage>().mirrors;
+  }
   /// Returns null if there is no such mirror.
   [[nodiscard]] const Mirror* mirror(const std::string& name) const;
   /// The topics that the mirror has created, sorted by name.
   [[nodiscard]] std::vector<const Topic*> topics_of_mirror(const std::string& name) const;
 
-  /// Zero until a node has written to the bucket, and just after the cluster has left a store.
-  [[nodiscard]] const Uuid& tier_store() const { return tier_store_; }
-  [[nodiscard]] const TierStates& tiers() const { return *tiers_; }
+  [[nodiscard]] const Uuid& tier_store() const { return subject<TiersImage>().store; }
+  [[nodiscard]] const TierStates& tiers() const { return *subject<TiersImage>().states; }
   /// Returns null if the partition has no tier.
   [[nodiscard]] const TierState* tier(const TopicPartitionId& id) const;
   /// See TierState::is_trimmed.
   [[nodiscard]] bool is_trimmed(const TopicId& topic) const;
-  [[nodiscard]] const BackupCatalog& backups() const { return *backups_; }
+  [[nodiscard]] const BackupCatalog& backups() const { return *subject<BackupsImage>().catalog; }
 
   /// nullptr when there is none.
   [[nodiscard]] const Topic* topic(std::string_view name) const;
@@ -151,6 +159,7 @@ class MetadataImage {
 
  private:
   friend class ImageBuilder;
+  friend class ImageChange;
 
   static constexpr std::size_t kBuckets = 256;
   using ByName = std::map<std::string, std::shared_ptr<const Topic>, std::less<>>;
@@ -168,15 +177,7 @@ class MetadataImage {
   std::shared_ptr<const GroupConfigs> group_configs_ = std::make_shared<const GroupConfigs>();
   std::map<NodeId, Broker> brokers_;
   std::map<std::string, std::int16_t, std::less<>> features_;
-  std::shared_ptr<const Acls> acls_ = std::make_shared<const Acls>();
-  std::shared_ptr<const ScramCredentials> scram_credentials_ =
-      std::make_shared<const ScramCredentials>();
-  bool had_scram_credentials_ = false;
-  std::shared_ptr<const Quotas> quotas_ = std::make_shared<const Quotas>();
-  std::shared_ptr<const Mirrors> mirrors_ = std::make_shared<const Mirrors>();
-  Uuid tier_store_;
-  std::shared_ptr<const TierStates> tiers_ = std::make_shared<const TierStates>();
-  std::shared_ptr<const BackupCatalog> backups_ = std::make_shared<const BackupCatalog>();
+  Subjects::As<std::tuple> subjects_;
   std::uint64_t items_hash_ = 0;                                 // of all items, without the end
   std::array<std::shared_ptr<const ByName>, kBuckets> by_name_;  // by metric name; null: empty
   std::array<std::shared_ptr<const ById>, kBuckets> by_id_;

@@ -7,13 +7,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "controller/metadata/acl.h"
-#include "controller/metadata/backup.h"
-#include "controller/metadata/mirror.h"
-#include "controller/metadata/quota.h"
-#include "controller/metadata/scram_credential.h"
 #include "controller/metadata/small_list.h"
-#include "controller/metadata/tier.h"
+#include "controller/metadata/subjects/subjects.h"
 
 /// What the metadata log says: facts, decided already. Formats: docs/formats/metadata.md.
 ///
@@ -149,40 +144,6 @@ struct RemoveBrokerRecord {
   friend bool operator==(const RemoveBrokerRecord&, const RemoveBrokerRecord&) = default;
 };
 
-/// A rule is there from here on, or no more.
-struct AclRecord {
-  Acl acl;
-  bool is_removed = false;
-  friend bool operator==(const AclRecord&, const AclRecord&) = default;
-};
-/// A user's credential for one mechanism; none: the user cannot log in with it any more. Without
-/// either it says in a snapshot that there were users, where none is left.
-struct ScramRecord {
-  ScramId id;
-  std::optional<ScramCredential> credential;
-  friend bool operator==(const ScramRecord&, const ScramRecord&) = default;
-};
-
-/// Creates or replaces a mirror, or deletes it if `mirror` is not set.
-struct MirrorRecord {
-  std::string name;
-  std::optional<Mirror> mirror;
-  friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
-};
-/// Replaces the mirror state of a topic.
-struct MirroredTopicRecord {
-  TopicId id;
-  MirroredTopic state;
-  friend bool operator==(const MirroredTopicRecord&, const MirroredTopicRecord&) = default;
-};
-
-/// Sets a quota, or removes it if `value` is not set.
-struct QuotaRecord {
-  QuotaId id;
-  std::optional<double> value;
-  friend bool operator==(const QuotaRecord&, const QuotaRecord&) = default;
-};
-
 /// Names the command that has caused this entry, so that a later controller recognizes a retry. It
 /// changes nothing in the image.
 struct CommandRecord {
@@ -198,12 +159,14 @@ struct HistoryRecord {
   friend bool operator==(const HistoryRecord&, const HistoryRecord&) = default;
 };
 
-using MetadataRecord =
-    std::variant<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
-                 BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord,
-                 RemoveBrokerRecord, LeadershipRecord, AclRecord, ScramRecord, MirrorRecord,
-                 MirroredTopicRecord, QuotaRecord, CommandRecord, HistoryRecord, TierStoreRecord,
-                 TierRecord, BackupRecord>;
+/// The records of the cluster, its brokers and its topics. This list is closed: nothing checks that
+/// a snapshot has them, so a new record belongs to a subject (subjects/subjects.h).
+using CoreRecords =
+    TypeList<ClusterRecord, TopicRecord, PartitionRecord, RemoveTopicRecord, ConfigRecord,
+             BrokerRecord, BrokerFenceRecord, ProducerIdsRecord, FeatureRecord, RemoveBrokerRecord,
+             LeadershipRecord, CommandRecord, HistoryRecord>;
+static_assert(std::variant_size_v<CoreRecords::As<std::variant>> == 13, "add it to a subject");
+using MetadataRecord = decltype(CoreRecords() + SubjectRecords())::As<std::variant>;
 
 /// One entry of the metadata log: all of it happens, or none.
 using MetadataTransaction = std::vector<MetadataRecord>;

@@ -1,28 +1,24 @@
 #include "controller/metadata/snapshot.h"
 
 #include "controller/metadata/item_hash.h"
+#include "controller/metadata/subjects/snapshot_records.h"
 
 namespace millrace::controller {
 namespace {
 
-/// Cuts a run of records into transactions.
-class Cutter {
- public:
-  void add(MetadataRecord record) {
-    if (out_.empty() || out_.back().size() >= kSnapshotRecordsMax) out_.emplace_back();
-    out_.back().push_back(std::move(record));
-  }
-  std::vector<MetadataTransaction> take() { return std::move(out_); }
+template <class Records, class Scope>
+void add_subjects(const Scope& scope, SnapshotRecords& out) {
+  Records::for_each([&]<class Record>() {
+    if constexpr (IsInScope<Record, Scope>) Record::kKind.snapshot(scope, out);
+  });
+}
 
- private:
-  std::vector<MetadataTransaction> out_;
-};
-
-void add_configs(const std::optional<TopicId>& topic, const SettingMap& configs, Cutter& out) {
+void add_configs(const std::optional<TopicId>& topic, const SettingMap& configs,
+                 SnapshotRecords& out) {
   for (const auto& [name, value] : configs) out.add(ConfigRecord{topic, name, value});
 }
 
-void add_topic(const Topic& topic, Cutter& out) {
+void add_topic(const Topic& topic, SnapshotRecords& out) {
   out.add(TopicRecord{topic.id, topic.name, topic.created_at});
   add_configs(topic.id, topic.configs, out);
   for (std::size_t i = 0; i < topic.partitions.size(); ++i) {
@@ -30,10 +26,10 @@ void add_topic(const Topic& topic, Cutter& out) {
                             topic.partitions[i],
                             topic.partitions_created_at[i]});
   }
-  if (topic.mirrored) out.add(MirroredTopicRecord{topic.id, *topic.mirrored});
+  add_subjects<SubjectRecords>(topic, out);
 }
 
-void add_broker(const Broker& broker, Cutter& out) {
+void add_broker(const Broker& broker, SnapshotRecords& out) {
   out.add(BrokerRecord{broker.id, broker.rack, broker.endpoints, broker.incarnation,
                        broker.directory, Offset(broker.epoch.value()), broker.peer,
                        broker.versions});
@@ -43,7 +39,7 @@ void add_broker(const Broker& broker, Cutter& out) {
 }  // namespace
 
 std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
-  Cutter out;
+  SnapshotRecords out;
   if (!image.cluster_id().is_zero())
     out.add(ClusterRecord{image.cluster_id(), image.full_cluster_id().text});
   if (!image.history_id().is_zero()) out.add(HistoryRecord{image.history_id()});
@@ -57,27 +53,18 @@ std::vector<MetadataTransaction> records_of(const MetadataImage& image) {
       out.add(ConfigRecord{std::nullopt, name, value, kNoNode, group});
   }
   for (const auto& [name, level] : image.features()) out.add(FeatureRecord{name, level});
-  for (const auto& acl : *image.acls()) out.add(AclRecord{acl});
-  for (const auto& [id, credential] : *image.scram_credentials())
-    out.add(ScramRecord{id, credential});
-  if (image.had_scram_credentials() && image.scram_credentials()->empty()) out.add(ScramRecord());
-  for (const auto& [id, value] : *image.quotas()) out.add(QuotaRecord{id, value});
-  for (const auto& [name, mirror] : *image.mirrors()) out.add(MirrorRecord{name, mirror});
+  add_subjects<SubjectsBeforeTopics::As<RecordsOf>>(image, out);
   for (const auto& [id, broker] : image.brokers()) add_broker(broker, out);
   for (const auto* topic : image.topics()) add_topic(*topic, out);
-  if (!image.tier_store().is_zero()) out.add(TierStoreRecord{image.tier_store()});
-  for (const auto& [id, state] : image.tiers()) out.add(TierRecord{id, state});
-  for (BackupRecord& record : image.backups().records()) out.add(std::move(record));
+  add_subjects<SubjectsAfterTopics::As<RecordsOf>>(image, out);
   return out.take();
 }
 
 void append_topic_records(const MetadataImage& image, const Topic& topic, MetadataTransaction& to) {
-  Cutter out;
+  SnapshotRecords out;
   add_topic(topic, out);
+  snapshot_tiers_of(image, topic, out);
   for (MetadataTransaction& part : out.take()) std::ranges::move(part, std::back_inserter(to));
-  for (auto tier = image.tiers().lower_bound({topic.id, PartitionIndex(0)});
-       tier != image.tiers().end() && tier->first.topic_id == topic.id; ++tier)
-    to.emplace_back(TierRecord{tier->first, tier->second});
 }
 
 std::uint64_t state_hash(const MetadataImage& image) {
@@ -98,17 +85,9 @@ std::uint64_t computed_state_hash(const MetadataImage& image) {
     for (const auto& [name, value] : configs) hash += hash_of_group_config(group, name, value);
   }
   for (const auto& [name, level] : image.features()) hash += hash_of_feature(name, level);
-  for (const auto& acl : *image.acls()) hash += hash_of(acl);
-  for (const auto& [id, credential] : *image.scram_credentials()) hash += hash_of(id, credential);
-  if (image.had_scram_credentials()) hash += hash_of_past_users();
-  for (const auto& [id, value] : *image.quotas()) hash += hash_of(id, value);
-  for (const auto& [name, mirror] : *image.mirrors()) hash += hash_of(name, mirror);
   for (const auto& [id, broker] : image.brokers()) hash += hash_of(broker);
   for (const auto* topic : image.topics()) hash += hash_of(*topic);
-  if (!image.tier_store().is_zero()) hash += hash_of(TierStoreRecord{image.tier_store()});
-  for (const auto& [id, state] : image.tiers()) hash += hash_of(id, state);
-  for (const BackupRecord& record : image.backups().records()) hash += hash_of(record);
-  return hash;
+  return hash + hash_of_subjects(image);
 }
 
 }  // namespace millrace::controller

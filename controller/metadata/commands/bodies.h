@@ -3,7 +3,7 @@
 #include "base/result.h"
 #include "controller/metadata/command.h"
 
-/// The bodies of requests and results, both ways: a pair for each kind, in the file of its subject.
+/// The bodies of requests and results, both ways: a pair for each kind, except those of subjects/.
 /// Version, unknown fields and size are judged before, in command_codec.cc.
 namespace millrace::command::v1 {
 class Request;
@@ -59,36 +59,6 @@ void fill(const MovePartitions& from, pb::Request& to);
 Result<MovePartitions> read_move_partitions(const pb::Request& request);
 void fill(const ElectLeaders& from, pb::Request& to);
 Result<ElectLeaders> read_elect_leaders(const pb::Request& request);
-
-// security.cc
-void fill(const CreateAcls& from, pb::Request& to);
-Result<CreateAcls> read_create_acls(const pb::Request& request);
-void fill(const DeleteAcls& from, pb::Request& to);
-Result<DeleteAcls> read_delete_acls(const pb::Request& request);
-void fill(const AlterScramCredentials& from, pb::Request& to);
-Result<AlterScramCredentials> read_alter_scram_credentials(const pb::Request& request);
-
-// quotas.cc
-void fill(const AlterQuotas& from, pb::Request& to);
-Result<AlterQuotas> read_alter_quotas(const pb::Request& request);
-
-// mirrors.cc
-void fill(const AlterMirror& from, pb::Request& to);
-Result<AlterMirror> read_alter_mirror(const pb::Request& request);
-void fill(const SyncMirror& from, pb::Request& to);
-Result<SyncMirror> read_sync_mirror(const pb::Request& request);
-void fill(const ReportMirroredPartitions& from, pb::Request& to);
-Result<ReportMirroredPartitions> read_report_mirrored_partitions(const pb::Request& request);
-
-// tiers.cc
-void fill(const CommitTiers& from, pb::Request& to);
-Result<CommitTiers> read_commit_tiers(const pb::Request& request);
-void fill(const AlterBackups& from, pb::Request& to);
-Result<AlterBackups> read_alter_backups(const pb::Request& request);
-void fill(const ReportOffsetLists& from, pb::Request& to);
-Result<ReportOffsetLists> read_report_offset_lists(const pb::Request& request);
-void fill(const RestoreTopics& from, pb::Request& to);
-Result<RestoreTopics> read_restore_topics(const pb::Request& request);
 
 // quorum.cc
 void fill(const DescribeQuorum& from, pb::Request& to);

@@ -127,7 +127,7 @@ void run(std::uint64_t seed, Totals& totals) {
 TEST_CASE("the controller and its twin agree") {
   Totals totals;
   for (std::uint64_t seed = 0; seed < 100; ++seed) run(seed, totals);
-  for (std::size_t kind = 0; kind < Command{AlterMirror{}}.body.index(); ++kind) {
+  for (std::size_t kind = 0; kind < Command{AlterQuotas{}}.body.index(); ++kind) {
     INFO("kind " << kind);
     REQUIRE(totals.done[kind] > 20);
     // A filter that finds nothing is no mistake.

@@ -1,7 +1,8 @@
+#include "controller/metadata/subjects/mirrors.h"
+
 #include <string>
 #include <vector>
 
-#include "controller/metadata/mirror_commands.h"
 #include "tests/unit/controller/ops/three_brokers.h"
 
 namespace millrace::controller {

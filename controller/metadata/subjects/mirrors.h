@@ -1,15 +1,35 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/settings/settings.h"
 #include "controller/metadata/mirror.h"
+#include "controller/metadata/subjects/kinds.h"
 
-/// The controller commands of mirrors. Nodes send them only from kMirrorsVersion on.
+/// The records and commands of mirrors.
 namespace millrace::controller {
+
+/// Creates or replaces a mirror, or deletes it if `mirror` is not set.
+struct MirrorRecord {
+  std::string name;
+  std::optional<Mirror> mirror;
+
+  static const RecordKind<MirrorRecord> kKind;
+  friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
+};
+/// Replaces the mirror state of a topic.
+struct MirroredTopicRecord {
+  TopicId id;
+  MirroredTopic state;
+
+  static const RecordKind<MirroredTopicRecord, Topic> kKind;
+  friend bool operator==(const MirroredTopicRecord&, const MirroredTopicRecord&) = default;
+};
 
 /// A change that an operator requests.
 struct AlterMirror {
@@ -33,6 +53,7 @@ struct AlterMirror {
   std::vector<std::string> topics{};  // of a promotion; empty: all topics of the mirror
   bool accepts_loss = false;          // for kPromote
 
+  static const CommandKind<AlterMirror> kKind;
   friend bool operator==(const AlterMirror&, const AlterMirror&) = default;
 };
 
@@ -57,6 +78,7 @@ struct SyncMirror {
   std::vector<SourceTopic> topics;
   std::optional<std::vector<Acl>> acls{};
 
+  static const CommandKind<SyncMirror> kKind;
   friend bool operator==(const SyncMirror&, const SyncMirror&) = default;
 };
 
@@ -83,8 +105,19 @@ struct MirrorReport {
 struct ReportMirroredPartitions {
   std::vector<MirrorReport> reports;
 
+  static const CommandKind<ReportMirroredPartitions> kKind;
   friend bool operator==(const ReportMirroredPartitions&,
                          const ReportMirroredPartitions&) = default;
+};
+
+using Mirrors = std::map<std::string, Mirror>;  // by name
+
+struct MirrorsImage {
+  using Records = TypeList<MirrorRecord, MirroredTopicRecord>;
+  using Commands = TypeList<AlterMirror, SyncMirror, ReportMirroredPartitions>;
+
+  /// Never null. Another pointer means that a mirror has changed.
+  std::shared_ptr<const Mirrors> mirrors = std::make_shared<const Mirrors>();
 };
 
 }  // namespace millrace::controller

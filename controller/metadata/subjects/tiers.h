@@ -1,11 +1,13 @@
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
 #include "controller/metadata/shared_set.h"
+#include "controller/metadata/subjects/kinds.h"
 
 namespace millrace::controller {
 
@@ -44,6 +46,7 @@ using TierStates = SharedMap<TopicPartitionId, TierState>;
 /// example.
 struct TierStoreRecord {
   Uuid id;  // zero: the cluster leaves its store
+  static const RecordKind<TierStoreRecord> kKind;
   friend bool operator==(const TierStoreRecord&, const TierStoreRecord&) = default;
 };
 
@@ -51,6 +54,7 @@ struct TierStoreRecord {
 struct TierRecord {
   TopicPartitionId id;
   std::optional<TierState> state;
+  static const RecordKind<TierRecord> kKind;
   friend bool operator==(const TierRecord&, const TierRecord&) = default;
 };
 
@@ -68,7 +72,21 @@ struct CommitTiers {
   NodeId broker;
   Uuid store;  // that the broker has read, or zero; the first becomes the cluster's
   std::vector<TierCommit> commits;
+  static const CommandKind<CommitTiers> kKind;
   friend bool operator==(const CommitTiers&, const CommitTiers&) = default;
 };
+
+struct TiersImage {
+  using Records = TypeList<TierStoreRecord, TierRecord>;
+  using Commands = TypeList<CommitTiers>;
+
+  /// Zero until a node has written to the bucket, and just after the cluster has left a store.
+  Uuid store;
+  std::shared_ptr<const TierStates> states = std::make_shared<const TierStates>();
+};
+
+/// For the deletion of a topic.
+void remove_tiers_of(const Topic& topic, ImageChange& change);
+void snapshot_tiers_of(const MetadataImage& image, const Topic& topic, SnapshotRecords& out);
 
 }  // namespace millrace::controller

@@ -2,13 +2,16 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
 #include "base/ids.h"
 #include "controller/metadata/shared_set.h"
+#include "controller/metadata/subjects/kinds.h"
 
 namespace millrace::controller {
 
@@ -104,6 +107,7 @@ struct Restore {
 struct BackupRecord {
   std::variant<BackupStatus, Backup, OffsetList, Restore> item;
   bool is_removed = false;
+  static const RecordKind<BackupRecord> kKind;
   friend bool operator==(const BackupRecord&, const BackupRecord&) = default;
 };
 
@@ -130,8 +134,6 @@ class BackupCatalog {
 
   /// Returns the change of the state hash.
   std::uint64_t apply(const BackupRecord& record);
-  /// The records that make this catalog again.
-  [[nodiscard]] std::vector<BackupRecord> records() const;
 
  private:
   BackupStatus status_;
@@ -139,6 +141,45 @@ class BackupCatalog {
   SharedMap<PartitionIndex, OffsetList> offset_lists_;
   SharedMap<Offset, Restore> restores_;
   SharedMap<TopicId, Offset> restored_topics_;  // an index of restores_
+};
+
+/// A step of a backup or a sweep. Any node may run those.
+struct AlterBackups {
+  /// The numbers travel between nodes.
+  enum class Action : std::uint8_t {
+    kBegin = 0,           // registers `backup`; a scheduled one must be of the next round
+    kRequestUploads = 1,  // of `topics`, or of all topics if it is empty
+    kFinish = 2,          // `backup` is stored
+    kFinishSweep = 3,
+    kLeaveStore = 4,  // `store` has the object of `backup`, or a claim if that has no number
+    kAdoptStore = 5,
+  };
+
+  Action action = Action::kBegin;
+  Uuid store{};
+  TimestampMs time = kNoTimestamp;
+  Backup backup{};
+  std::vector<TopicId> topics{};
+  static const CommandKind<AlterBackups> kKind;
+  friend bool operator==(const AlterBackups&, const AlterBackups&) = default;
+};
+
+/// From group coordinators. The controller skips outdated items.
+struct ReportOffsetLists {
+  NodeId broker;
+  std::vector<OffsetList> uploaded{};
+  std::vector<std::pair<Offset, PartitionIndex>> imported{};  // the restore, and the coordinator
+  static const CommandKind<ReportOffsetLists> kKind;
+  friend bool operator==(const ReportOffsetLists&, const ReportOffsetLists&) = default;
+};
+
+struct RestoreTopics;  // restore_topics.h
+
+struct BackupsImage {
+  using Records = TypeList<BackupRecord>;
+  using Commands = TypeList<AlterBackups, ReportOffsetLists, RestoreTopics>;
+
+  std::shared_ptr<const BackupCatalog> catalog = std::make_shared<const BackupCatalog>();
 };
 
 }  // namespace millrace::controller
