@@ -131,8 +131,7 @@ std::string PartitionCopy::name() const {
 void PartitionCopy::on_error(std::string problem) {
   if (problem_.empty()) log_problem_at_ = context_.now() + kCopyProblemLogDelay;
   problem_ = std::move(problem);
-  retry_at_ = context_.now() + retry_delay_;
-  retry_delay_ = std::min<Duration>(2 * retry_delay_, kCopyRetryMax);
+  retry_at_ = context_.now() + retry_backoff_.next();
   start_over();
 }
 
@@ -147,7 +146,7 @@ void PartitionCopy::wait_for_space(std::string problem) {
 void PartitionCopy::clear_problem() {
   problem_.clear();
   log_problem_at_.reset();
-  retry_delay_ = kCopyRetryMin;
+  retry_backoff_.reset();
 }
 
 void PartitionCopy::on_source_error(kafka::KafkaError error) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "broker/mirror/copied_log.h"
 #include "broker/mirror/copy_progress.h"
 #include "broker/mirror/partition_promotion.h"
@@ -142,7 +143,7 @@ class PartitionCopy {
   Duration requested_wait_{0};
   std::chrono::milliseconds fetch_wait_ = kSourceFetchWait;  // see kSourceFetchWaitMax
   MonotonicTime retry_at_;
-  Duration retry_delay_ = kCopyRetryMin;
+  Backoff retry_backoff_{kCopyRetryMin, kCopyRetryMax};
   std::optional<MonotonicTime> shorter_since_;
   std::optional<MonotonicTime> withheld_since_;  // the source has more, and returns no records
   bool is_starved_ = false;

@@ -39,17 +39,16 @@ void CompactionSchedule::on_pass_ended(const storage::Compaction& pass, const Er
       return;
     }
     // The delay grows, because each attempt reads everything before the corrupt batch again.
-    next_pass_ = now.mono + kCompactionRetry * (1U << std::min(consecutive_failures_, 6U));
-    ++consecutive_failures_;
+    next_pass_ = now.mono + retry_backoff_.next();
   } else if (is_complete) {
     last_error_.reset();
-    consecutive_failures_ = 0;
+    retry_backoff_.reset();
   }
 }
 
 void CompactionSchedule::on_truncated() {
   last_error_.reset();
-  consecutive_failures_ = 0;
+  retry_backoff_.reset();
   next_pass_ = {};
 }
 

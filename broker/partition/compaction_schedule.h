@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "base/backoff.h"
+#include "broker/limits.h"
 #include "broker/partition/replica_repair.h"
 
 namespace millrace::broker {
@@ -38,7 +40,7 @@ class CompactionSchedule {
   LocalReplica& replica_;
   ReplicaRepair& repair_;
   std::optional<Error> last_error_;
-  std::uint32_t consecutive_failures_ = 0;
+  Backoff retry_backoff_{kCompactionRetry, 64 * kCompactionRetry};
   MonotonicTime next_pass_;
 };
 

@@ -12,7 +12,7 @@ namespace millrace::broker {
 void FollowerProgress::attach(const AttachRequest& request, Offset log_end, MonotonicTime now,
                               Offset purged_end) {
   if (request.broker_epoch != broker_epoch_) {
-    hold_off_ = Duration(0);
+    hold_off_.reset();
     hold_off_until_ = {};
   }
   is_attached_ = true;
@@ -64,9 +64,8 @@ void FollowerProgress::on_sent(Offset next, Offset high_watermark, Offset log_st
 
 void FollowerProgress::hold_off(MonotonicTime now) {
   // The delay starts over if the follower has kept up for longer than its last delay.
-  if (now - hold_off_until_ > hold_off_) hold_off_ = Duration(0);
-  hold_off_ = std::clamp<Duration>(hold_off_ * 2, kRejoinDelayMin, kRejoinDelayMax);
-  hold_off_until_ = now + hold_off_;
+  if (now - hold_off_until_ > hold_off_.last()) hold_off_.reset();
+  hold_off_until_ = now + hold_off_.next();
   keeps_up_since_ = now;
 }
 

@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <string>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/ids.h"
+#include "broker/limits.h"
 #include "broker/replication/messages.h"
 
 namespace millrace::broker {
@@ -93,7 +95,7 @@ class FollowerProgress {
   MonotonicTime last_ack_at_;
   Offset log_end_at_last_ack_ = kNoOffset;
   MonotonicTime hold_off_until_;
-  Duration hold_off_{0};
+  Backoff hold_off_{kRejoinDelayMin, kRejoinDelayMax};
   MonotonicTime keeps_up_since_;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "base/random.h"
+#include "base/backoff.h"
 #include "broker/partition/partition_host.h"
 #include "broker/remote/tier_reader.h"
 #include "broker/shard_context.h"
@@ -46,13 +46,12 @@ class TierBackoff {
  public:
   [[nodiscard]] bool is_over(const TierContext& context) const { return context.now() >= until_; }
   void on_failure(TierContext& context) {
-    delay_ = std::clamp<Duration>(2 * delay_, std::chrono::seconds(1), std::chrono::seconds(30));
-    until_ = context.now() + Duration(context.random.between(delay_.count() / 2, delay_.count()));
+    until_ = context.now() + backoff_.next_with_jitter(context.random);
   }
-  void on_success() { delay_ = Duration(0); }
+  void on_success() { backoff_.reset(); }
 
  private:
-  Duration delay_{0};
+  Backoff backoff_{std::chrono::seconds(1), std::chrono::seconds(30)};
   MonotonicTime until_;
 };
 

@@ -14,7 +14,7 @@ void MarkerSender::add(const std::string& transactional_id, const Transaction& t
       transaction.has_new_epoch};
   const auto missing = missing_.emplace(transactional_id, transaction.partitions.size()).first;
   for (const auto& [partition, topic] : transaction.partitions)
-    send({missing, partition, write, kMarkerTimeoutMin}, image, now);
+    send({missing, partition, write, {kMarkerTimeoutMin, kMarkerTimeoutMax}}, image, now);
 }
 
 void MarkerSender::send(Marker marker, const controller::MetadataImage& image, MonotonicTime now) {
@@ -22,7 +22,7 @@ void MarkerSender::send(Marker marker, const controller::MetadataImage& image, M
   if (state == nullptr) return count_done(marker.transaction);  // its topic is deleted
   marker.leader = state->leader;
   marker.leader_epoch = state->leader_epoch;
-  marker.resend_at = now + marker.timeout;
+  marker.resend_at = now + marker.timeout.next();
   const SessionNumber number(++last_number_);
   if (marker.leader != kNoNode) {
     messages_.emplace_back(marker.leader, TransactionMessage{marker.partition, marker.leader_epoch,
@@ -63,10 +63,7 @@ void MarkerSender::resend(const controller::MetadataImage& image, MonotonicTime 
     if (is_due) again.push_back(marker);
     return is_due;
   });
-  for (Marker& marker : again) {
-    marker.timeout = std::min<Duration>(2 * marker.timeout, kMarkerTimeoutMax);
-    send(marker, image, now);
-  }
+  for (const Marker& marker : again) send(marker, image, now);
 }
 
 }  // namespace millrace::broker

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "broker/replication/messages.h"
 #include "broker/transactions/transaction.h"
@@ -48,7 +49,7 @@ class MarkerSender {
     Missing::iterator transaction;
     TopicPartitionId partition;
     WriteMarker write;
-    Duration timeout;
+    Backoff timeout;
     NodeId leader = kNoNode;
     LeaderEpoch leader_epoch = kNoLeaderEpoch;
     MonotonicTime resend_at{};

@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "base/backoff.h"
 #include "cli/client/explain.h"
 
 namespace millrace::cli {
@@ -13,8 +14,9 @@ using kafka::KafkaError;
 using kafka::MetadataResponse;
 
 constexpr std::chrono::seconds kMetadataTimeout{2};
-constexpr int kBackoffFactor = 4;
-constexpr int kBackoffFactorMax = 64;
+/// The pause after a lookup, for each second that it took.
+constexpr std::chrono::seconds kPausePerSecond{4};
+constexpr std::chrono::seconds kPausePerSecondMax{64};
 constexpr std::size_t kMonitoredBrokersMax = 3;
 constexpr std::size_t kAgreeingBrokers = 2;
 
@@ -25,9 +27,9 @@ KafkaError topic_error(const MetadataResponse& metadata) {
 
 /// A lookup blocks the caller, so the next one waits for a multiple of its duration.
 TopicMonitor::Clock::time_point backoff_end_after(TopicMonitor::Clock::time_point began,
-                                                  int factor) {
+                                                  Duration pause_per_second) {
   const auto now = TopicMonitor::Clock::now();
-  return now + factor * (now - began);
+  return now + pause_per_second / std::chrono::seconds(1) * (now - began);
 }
 
 /// Keeps a connection to each broker, and skips a broker during a backoff that doubles with each
@@ -47,11 +49,10 @@ class BrokerLookup {
     if (began < broker.backoff_end) return problem(Problem{});
     auto metadata = broker.client.metadata_of({topic_});
     if (metadata) {
-      broker.backoff_factor = kBackoffFactor;
+      broker.backoff.reset();
     } else {
       broker.client = model_.through(endpoint);  // a late response may arrive on the old connection
-      broker.backoff_end = backoff_end_after(began, broker.backoff_factor);
-      broker.backoff_factor = std::min(2 * broker.backoff_factor, kBackoffFactorMax);
+      broker.backoff_end = backoff_end_after(began, broker.backoff.next());
     }
     return metadata;
   }
@@ -60,7 +61,7 @@ class BrokerLookup {
   struct Broker {
     Client client;
     TopicMonitor::Clock::time_point backoff_end{};
-    int backoff_factor = kBackoffFactor;
+    Backoff backoff{kPausePerSecond, kPausePerSecondMax};
   };
 
   Client model_;
@@ -116,7 +117,7 @@ TopicMonitor::State TopicMonitor::refresh_by_majority() {
 std::optional<TopicMonitor::State> TopicMonitor::look_up(const Endpoint& broker) {
   const auto began = Clock::now();
   const auto metadata = lookup_(broker);
-  backoff_end_ = metadata ? backoff_end_after(began, kBackoffFactor) : Clock::now();
+  backoff_end_ = metadata ? backoff_end_after(began, kPausePerSecond) : Clock::now();
   // A starting broker of Apache Kafka can respond without brokers and topics.
   if (!metadata || metadata->brokers.empty()) return std::nullopt;
   set_brokers(*metadata);

@@ -20,21 +20,20 @@ bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
   const bool is_confirmed =
       looks_slow && now - *looks_slow_since_ >= kConfirmTime && peers_as_of_ >= *looks_slow_since_;
   if (is_slow()) {
-    if (is_confirmed) back_at_ = now + pause_;
+    if (is_confirmed) back_at_ = now + pause_.last();
     if (looks_slow || now < back_at_) return false;
     reason_.clear();
     return true;
   }
   if (!is_confirmed) return false;
-  if (now - back_at_ >= kPauseResetAfter) pause_ = Duration(0);
-  pause_ = std::clamp(2 * pause_, kPauseMin, kPauseMax);
-  back_at_ = now + pause_;
+  if (now - back_at_ >= kPauseResetAfter) pause_.reset();
+  back_at_ = now + pause_.next();
   reason_ = fmt::format(
       "syncs took at least {} ms, against {} ms on other nodes; the node rejoins when its disk has "
       "been fast for {} s",
       std::chrono::ceil<std::chrono::milliseconds>(own).count(),
       std::chrono::ceil<std::chrono::milliseconds>(peers_).count(),
-      pause_ / std::chrono::seconds(1));
+      pause_.last() / std::chrono::seconds(1));
   return true;
 }
 

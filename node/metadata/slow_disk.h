@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 
 namespace millrace::node {
@@ -45,7 +46,7 @@ class SlowDisk {
   MonotonicTime peers_as_of_;  // `peers_` was measured no earlier than this
   std::optional<MonotonicTime> looks_slow_since_;
   std::string reason_;
-  Duration pause_{0};
+  Backoff pause_{kPauseMin, kPauseMax};
   MonotonicTime back_at_;
 };
 

@@ -6,12 +6,10 @@
 namespace millrace::node {
 
 void KeyFetchSchedule::on_fetched(bool has_succeeded, MonotonicTime now) {
-  backoff_ = has_succeeded ? Duration(0)
-                           : std::min(std::max(2 * backoff_, options_.retry_backoff),
-                                      options_.retry_backoff_max);
+  if (has_succeeded) backoff_.reset();
   earliest_fetch_ = now + kKeyFetchIntervalMin;
-  next_fetch_ =
-      std::max(earliest_fetch_, now + (has_succeeded ? options_.refresh_interval : backoff_));
+  next_fetch_ = std::max(earliest_fetch_,
+                         now + (has_succeeded ? options_.refresh_interval : backoff_.next()));
   std::erase_if(missing_since_,
                 [&](const auto& each) { return now - each.second >= kMissingKeyMemory; });
 }

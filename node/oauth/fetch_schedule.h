@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/backoff.h"
 #include "node/oauth/provider_options.h"
 
 namespace millrace::node {
@@ -34,7 +35,7 @@ class KeyFetchSchedule {
   const ProviderOptions& options_;
   MonotonicTime next_fetch_ = MonotonicTime::min();
   MonotonicTime earliest_fetch_ = MonotonicTime::min();
-  Duration backoff_{0};
+  Backoff backoff_{options_.retry_backoff, options_.retry_backoff_max};
   std::map<std::size_t, MonotonicTime> missing_since_;  // by the hash of the key id
 };
 

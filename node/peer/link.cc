@@ -44,12 +44,9 @@ std::string explain(const std::string& why, bool tls) {
 
 }  // namespace
 
-Duration back_off(int failures, Random& random) {
-  constexpr int kDoublings = 5;  // 50 ms << 5 is beyond the maximum
-  const auto longest = std::min(kBackOffMin * (1 << std::min(failures, kDoublings)), kBackOffMax);
-  const auto ns = std::chrono::duration_cast<Duration>(longest).count();
-  return Duration(std::max(std::chrono::duration_cast<Duration>(kBackOffMin).count(),
-                           random.between(ns - ns / 5, ns)));
+Duration next_redial_delay(Backoff& backoff, Random& random) {
+  const auto ns = backoff.next().count();
+  return std::max<Duration>(kBackOffMin, Duration(random.between(ns - ns / 5, ns)));
 }
 
 Link::Link(PeerContext& context, Endpoint address, std::optional<NodeId> expected, Events events,
@@ -227,6 +224,7 @@ void Link::on_hello(const PeerHello& hello) {
   remote_ = hello.identity;
   frame_version_max_ = hello.frames.max;
   failures_ = 0;
+  backoff_.reset();
   timeouts_ = 0;
   may_restart_ = false;
   reported_.clear();
@@ -263,7 +261,8 @@ void Link::report(const Error& why) {
 void Link::dial_later() {
   drop_stream();
   state_ = State::kWaiting;
-  timer_.start(back_off(failures_++, context_.random),
+  ++failures_;
+  timer_.start(next_redial_delay(backoff_, context_.random),
                [self = shared_from_this()] { self->dial(); });
 }
 

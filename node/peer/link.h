@@ -2,6 +2,8 @@
 
 #include <deque>
 
+#include "base/backoff.h"
+#include "node/peer/constants.h"
 #include "node/peer/context.h"
 
 namespace millrace::node {
@@ -89,8 +91,9 @@ class Link : public std::enable_shared_from_this<Link> {
   std::optional<PeerIdentity> remote_;
   std::int16_t frame_version_max_ = 0;  // of the other side
   int failures_ = 0;                    // since the last handshake
-  unsigned timeouts_ = 0;               // the failures in which the other side was silent
-  bool may_restart_ = false;            // see hurry()
+  Backoff backoff_{kBackOffMin, kBackOffMax};
+  unsigned timeouts_ = 0;     // the failures in which the other side was silent
+  bool may_restart_ = false;  // see hurry()
   std::string reported_;
   std::deque<SharedBytes> queue_;  // without the frame that is being written
   std::size_t queue_bytes_ = 0;
@@ -98,8 +101,7 @@ class Link : public std::enable_shared_from_this<Link> {
   bool closed_ = false;
 };
 
-/// Before attempt number `failures` + 1: doubles from kBackOffMin to kBackOffMax, less up to a
-/// fifth so that nodes that lost the same one do not come back in step.
-Duration back_off(int failures, Random& random);
+/// The backoff's next delay, less up to a fifth, but at least kBackOffMin.
+Duration next_redial_delay(Backoff& backoff, Random& random);
 
 }  // namespace millrace::node

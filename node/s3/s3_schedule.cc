@@ -40,8 +40,7 @@ void S3Schedule::retry(Id id, bool is_throttled, MonotonicTime now) {
     completed_ = 0;
     concurrency_ = std::max<std::size_t>(concurrency_ / 2, 1);
   }
-  entry.due = now + Duration(random_.between(entry.backoff.count() / 2, entry.backoff.count()));
-  entry.backoff = std::min(2 * entry.backoff, kBackoffMax);
+  entry.due = now + entry.backoff.next_with_jitter(random_);
   enqueue(id);
 }
 

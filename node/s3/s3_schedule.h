@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/random.h"
 
@@ -40,7 +41,7 @@ class S3Schedule {
   struct Entry {
     MonotonicTime due;
     MonotonicTime deadline;
-    Duration backoff = kFirstBackoff;
+    Backoff backoff{kFirstBackoff, kBackoffMax};
     std::uint64_t halvings_at_start = 0;
   };
 
