@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""Checks the structure of the source: layers on every #include, no include cycles, cores without I/O, links, leftovers.
+"""Checks the structure of the source: layers on every #include, no include cycles, cores without I/O, names of
+settings, links, leftovers.
 
     tests/tidy/tidy.py [--root DIR]
 
@@ -15,6 +16,7 @@ from collections.abc import Iterator
 
 import links
 import rules
+import setting_names
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^">]+)[">]')
 NO_SOURCE = ("tests/golden/", "tests/unit/cli/golden/", "tests/fuzz/corpus/")
@@ -145,6 +147,7 @@ def cycle_findings(includes: list[tuple[str, int, str]]) -> Iterator[tuple[str, 
 def check(root, files):
     """Yields (path, line, finding) for every breach in `files`, paths below `root`."""
     includes = []
+    settings = setting_names.SettingNames(root)
     for path in files:
         if path.startswith(NO_SOURCE):
             continue
@@ -156,6 +159,7 @@ def check(root, files):
         if path.endswith((".cc", ".h")):
             includes += [(path, number, match.group(2)) for number, match in enumerate(map(INCLUDE.match, lines), 1) if match]
             found += source_findings(path, lines)
+            found += settings.findings(path, "\n".join(lines))
         if path != "tests/tidy/tidy_test.py":  # which names pages that do not exist
             found += links.link_findings(root, path, lines)
         yield from ((path, number, what) for number, what in found)

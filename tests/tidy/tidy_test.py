@@ -10,6 +10,9 @@ import tidy
 CLEAN = {
     "base/ids.h": "#pragma once\n#include <string>\n",
     "base/random.h": "#pragma once\n",
+    "base/settings/table.cc": '  {"node.id", kInt, "1", kNode, kWorks, "Text."},\n  {"retention.ms", kLong, "", kTopic, kWorks, "Text."},\n',
+    "broker/settings.cc": 'auto id = settings.get_long("node.id") + settings.topic_long(topic->configs,\n    "retention.ms");\n'
+                          'auto own = settings.text("listener.name.http.node.id");\n',
     "storage/log.h": '#pragma once\n#include "base/ids.h"\n#include "base/random.h"\n',
     "storage/log.cc": '#include "storage/log.h"\n// the time( of a mutex, std::thread: prose\n'
                       'constexpr int kSeconds = 3;\nstatic constexpr int kOther = 4;\n'
@@ -64,6 +67,11 @@ BREACHES = [
     ("tests/integration/b_test.py", "time.sleep(1)\n", "no test sleeps"),
     ("node/n.cc", "// TODO: later\n", "a leftover"),
     ("node/n.cc", "int x; \n", "white space"),
+    ("broker/b.cc", 'settings.get_long("node.idd");\n', "has no node setting 'node.idd'; did you mean 'node.id'?"),
+    ("broker/b.cc", 'settings->get_bool(\n    "nodeid");\n', "has no node setting 'nodeid'"),
+    ("broker/b.cc", 'settings.get_long("retention.ms");\n', "has no node setting"),
+    ("controller/c.cc", 'settings.topic_long(configs_of(a, b), "node.id");\n', "has no topic setting"),
+    ("node/n.cc", 'constexpr auto kName = "retension.ms";\n', "has no setting 'retension.ms'; did you mean 'retention.ms'?"),
     ("docs/b.md", "[gone](gone.md)\n", "leads nowhere"),
 ]
 
