@@ -149,8 +149,8 @@ class Shard::Impl {
     }
   }
 
-  [[nodiscard]] NodeStatus node_status() const {
-    return node_status_of(context_.config, context_.metadata);
+  [[nodiscard]] health::NodeCondition node_condition() const {
+    return node_condition_of(context_.config, context_.metadata);
   }
 
   std::string describe() {
@@ -256,6 +256,20 @@ class Shard::Impl {
     dispatcher_.on_response(checked.token, AnyResponse::of(checked));
   }
   void on(RecordsChecked& checked) { dispatcher_.on_records_checked(std::move(checked)); }
+
+  void on(HealthRequest& request) {
+    auto part = std::make_shared<health::NodeHealth>();
+    if (context_.index == ShardIndex(0)) part->condition = node_condition();
+    if (request.with_replicas) {
+      visit_partitions({}, [&](const PartitionStats& stats) {
+        if (is_faulty(stats)) part->faulty_replicas.push_back(replica_report_of(stats));
+        return true;
+      });
+    }
+    context_.output.send(request.reply_to.shard,
+                         HealthResponse{request.reply_to.token, request.slot, std::move(part)});
+  }
+  void on(HealthResponse& response) { route_response(response.token, AnyResponse::of(response)); }
 
   void on(OfflineChanged& changed) { context_.metadata.take_offline(changed); }
   void on(DiskSlowness& changed) {
@@ -489,8 +503,8 @@ std::optional<GroupDetails> Shard::group_details(const std::string& id) const {
   return impl_->groups().details(id);
 }
 
-NodeStatus Shard::node_status() const {
-  return impl_->node_status();
+health::NodeCondition Shard::node_condition() const {
+  return impl_->node_condition();
 }
 
 std::vector<GroupStats> Shard::group_stats() const {

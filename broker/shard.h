@@ -10,7 +10,7 @@
 
 #include "broker/groups/group_details.h"
 #include "broker/mirror/mirror_stats.h"
-#include "broker/node_status.h"
+#include "broker/node_health.h"
 #include "broker/ports.h"
 #include "broker/shard_config.h"
 #include "broker/shard_message.h"
@@ -61,7 +61,7 @@ class Shard {
   [[nodiscard]] std::vector<GroupSummary> group_summaries() const;
   /// Returns nothing unless this shard coordinates the group.
   [[nodiscard]] std::optional<GroupDetails> group_details(const std::string& id) const;
-  [[nodiscard]] NodeStatus node_status() const;
+  [[nodiscard]] health::NodeCondition node_condition() const;
   [[nodiscard]] std::vector<MirrorStats> mirror_stats() const;
   /// Returns the share-partitions that this shard serves, sorted by group.
   [[nodiscard]] std::vector<SharePartitionStats> share_stats(

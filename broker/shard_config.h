@@ -23,6 +23,10 @@ namespace millrace {
 class Settings;
 }
 
+namespace millrace::health {
+struct NodeCondition;
+}
+
 namespace millrace::broker {
 
 class Authorizer;
@@ -32,12 +36,6 @@ struct SaslConfig;
 
 /// A shard looks at its timeouts at least this often.
 inline constexpr std::chrono::milliseconds kShardTickMax{50};
-
-/// The status of the certificate that this node presents to other nodes, for DescribeLogDirs.
-struct NodeCertificate {
-  std::int8_t state = 0;  // as in the answer; 0 where nothing is wrong
-  std::string problem;
-};
 
 /// What a shard has to know from the start. The settings outlive it.
 struct ShardConfig {
@@ -52,11 +50,10 @@ struct ShardConfig {
   /// Returns the current disk space of the log directory, or nullopt if it is unknown. Does not
   /// block.
   std::function<std::optional<storage::Space>()> disk_space = nullptr;
-  /// Whether records are refused for lack of space, now. Returns at once.
-  std::function<bool()> is_disk_full = nullptr;
-  Loggers* loggers = nullptr;  // outlives the shard; null: the node has none
-  /// Returns the current status of the node's certificate. Does not block.
-  std::function<NodeCertificate()> certificate = nullptr;
+  /// Adds what only the shell knows, such as the state of certificates and the bucket. Does not
+  /// block.
+  std::function<void(health::NodeCondition&)> add_condition = nullptr;
+  Loggers* loggers = nullptr;        // outlives the shard; null: the node has none
   const SaslConfig* sasl = nullptr;  // outlives the shard; null: no listener has SASL
   /// Returns at most so many of the node's clients: the throttled ones, then the busiest.
   std::function<std::vector<ClientUsage>(std::size_t)> top_clients = nullptr;

@@ -10,12 +10,17 @@
 #include "broker/lease.h"
 #include "broker/ports.h"
 #include "broker/record_check.h"
+#include "broker/reply_address.h"
 #include "broker/sasl/bearer_token.h"
 #include "broker/sasl/password_check.h"
 #include "storage/log/log.h"
 
 namespace millrace::controller {
 struct CommandResult;
+}
+
+namespace millrace::health {
+struct NodeHealth;
 }
 
 /// The messages from the rest of the node that concern a shard as a whole.
@@ -75,11 +80,23 @@ struct ObjectDone {
   Result<storage::ObjectResponse> response;
 };
 
+/// Requests the shard's part of the node's health report. Only shard 0 adds the condition.
+struct HealthRequest {
+  ReplyAddress reply_to;
+  std::uint32_t slot = 0;
+  bool with_replicas = false;
+};
+struct HealthResponse {
+  std::uint64_t token = 0;
+  std::uint32_t slot = 0;
+  std::shared_ptr<const health::NodeHealth> part;  // a pointer keeps every ShardMessage small
+};
+
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
 struct ShardEvent
     : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked, RecordsChecked,
                    MetadataPublished, Lease, DiskSlowness, ReplicaMessages, ReplicaStreamChanged,
-                   SourceResponse, ObjectDone> {
+                   SourceResponse, ObjectDone, HealthRequest, HealthResponse> {
   using variant::variant;
 };
 

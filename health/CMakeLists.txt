@@ -1,1 +1,1 @@
-millrace_library(millrace_health DEPS millrace_base PRIVATE_DEPS millrace_controller)
+millrace_library(millrace_health DEPS millrace_base PRIVATE_DEPS millrace_controller millrace_console_proto)

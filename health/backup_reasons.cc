@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <span>
-
 #include "base/duration_text.h"
 
 namespace millrace::health {
@@ -22,7 +20,6 @@ HealthReasons restoring_topics(const BackupState& backups) {
 
 HealthReasons backup_warnings(const BackupState& backups) {
   constexpr std::int64_t kBackupDelayMsMax = 600'000;
-  constexpr std::size_t kNamedTopicsMax = 5;
   HealthReasons reasons;
   if (backups.unprotected_ms > 2 * backups.interval_ms + kBackupDelayMsMax) {
     reasons.push_back(
@@ -30,18 +27,11 @@ HealthReasons backup_warnings(const BackupState& backups) {
          fmt::format("no backup has been complete for {}; millrace backup now names the cause",
                      age_text(std::chrono::milliseconds(backups.unprotected_ms)))});
   }
-  const std::span topics(backups.topics_without_backup);
-  for (const std::string& topic : topics.first(std::min(topics.size(), kNamedTopicsMax)))
+  for (const std::string& topic : backups.topics_without_backup)
     reasons.push_back(
         {"not_backed_up", "topic " + topic,
          fmt::format("backups lack the records of {0}; to add them, run millrace backup enable {0}",
                      topic)});
-  if (topics.size() > kNamedTopicsMax)
-    reasons.push_back(
-        {"not_backed_up", "cluster",
-         fmt::format(
-             "backups lack the records of {} more topics; millrace backup status names them",
-             topics.size() - kNamedTopicsMax)});
   return reasons;
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <span>
 #include <string_view>
 
 namespace millrace::health {
@@ -86,6 +87,21 @@ HealthReason merged(const HealthReasons& same_kind) {
   return {kind, subject, fmt::format("{}: {}", subject, text_of(counts))};
 }
 
+HealthReason merged_warnings(const HealthReasons& same_kind) {
+  constexpr std::size_t kNamedSubjectsMax = 5;
+  HealthReason line = same_kind.front();
+  if (same_kind.size() == 1) return line;
+  std::vector<std::string_view> subjects;
+  for (const HealthReason& each : std::span(same_kind).subspan(1)) {
+    if (subjects.size() <= kNamedSubjectsMax && std::ranges::count(subjects, each.subject) == 0)
+      subjects.emplace_back(each.subject);
+  }
+  if (subjects.size() > kNamedSubjectsMax) subjects.back() = "and others";
+  line.message +=
+      fmt::format(" ({} more of this kind: {})", same_kind.size() - 1, fmt::join(subjects, ", "));
+  return line;
+}
+
 }  // namespace
 
 HealthReasons merge_by_cause(const HealthReasons& reasons) {
@@ -98,6 +114,10 @@ HealthReasons merge_by_cause(const HealthReasons& reasons) {
   std::map<std::string, HealthReasons> others;
   for (const auto& reason : reasons) {
     if (find_phrase(kNodeDownPhrases, reason.kind) != nullptr) continue;
+    if (reason.kind == "writes_refused" && reason.subject == "quorum") {
+      causes.insert(causes.begin(), reason);  // what clients notice
+      continue;
+    }
     if (find_phrase(kPartitionFaultPhrases, reason.kind) == nullptr) {
       causes.push_back(reason);
       continue;
@@ -117,6 +137,17 @@ HealthReasons merge_by_cause(const HealthReasons& reasons) {
       causes.push_back(merged(found->second));
   }
   return causes;
+}
+
+HealthReasons merge_by_kind(const HealthReasons& warnings) {
+  std::map<std::string_view, HealthReasons> by_kind;
+  for (const HealthReason& warning : warnings) by_kind[warning.kind].push_back(warning);
+  HealthReasons lines;
+  for (const HealthReason& warning : warnings) {
+    if (const auto group = by_kind.extract(warning.kind))
+      lines.push_back(merged_warnings(group.mapped()));
+  }
+  return lines;
 }
 
 }  // namespace millrace::health

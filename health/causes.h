@@ -9,4 +9,8 @@ namespace millrace::health {
 /// remaining partitions are counted by kind of fault, across topics. Pure.
 HealthReasons merge_by_cause(const HealthReasons& reasons);
 
+/// Returns the first warning of each kind, for display. Its message also counts the others, and
+/// names some of their subjects. Pure.
+HealthReasons merge_by_kind(const HealthReasons& warnings);
+
 }  // namespace millrace::health

@@ -5,13 +5,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
-#include "base/node_link.h"
+#include "health/node_health.h"
 
 namespace millrace::health {
 
@@ -81,30 +82,7 @@ struct TopicState {
   std::string name;
   std::optional<int> min_insync_replicas;  // not set if DescribeConfigs is not authorized
   std::vector<PartitionState> partitions;  // by index
-};
-
-/// The condition of a node's worst certificate, as in certificate_state of DescribeLogDirs. Each
-/// value is worse than the one before.
-enum class CertificateCondition : std::int8_t {
-  kGood = 0,
-  kExpiresSoon = 1,
-  kFilesBad = 2,  // the node could not start again
-  kExpired = 3,   // the node can neither restart nor open connections
-};
-
-/// The state that a node reports about itself.
-struct NodeCondition {
-  bool is_disk_full = false;  // the node rejects writes until there is space
-  CertificateCondition certificate = CertificateCondition::kGood;
-  std::string certificate_problem;  // what is wrong and what to do
-  bool has_authorizer = false;      // without one, the node allows every request
-  std::string slow_disk{};          // why the disk counts as slow; empty if it does not
-  std::vector<NodeLink> links{};
-  std::string throttles{};  // the followers that the node holds back, and the limits
-  std::vector<std::string> topics_to_recompress{};  // once millrace.version is raised
-  std::vector<std::string> unknown_racks{};         // in millrace.client.racks
-
-  friend bool operator==(const NodeCondition&, const NodeCondition&) = default;
+  TopicId id{};                            // zero if the cluster has no topic ids
 };
 
 /// A transaction that is open in a partition for longer than transaction.max.timeout.ms.
@@ -177,8 +155,9 @@ struct ClusterSnapshot {
   std::vector<NetworkAcl> unenforced_acls;
   BackupState backups;
 
-  // From the individual nodes.
+  // From the individual nodes; see node_reports.h.
   std::map<NodeId, NodeCondition> conditions;
+  std::set<NodeId> unreachable;
   std::map<NodeId, std::string> unreachable_leaders;  // with the error
   std::vector<OfflineLog> offline_logs;
   std::vector<ReplicaDamage> damaged_replicas;

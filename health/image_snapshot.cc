@@ -9,7 +9,7 @@
 namespace millrace::health {
 
 TopicState topic_state_of(const controller::Topic& topic) {
-  TopicState state{.name = topic.name};
+  TopicState state{.name = topic.name, .id = topic.id};
   state.partitions.reserve(topic.partitions.size());
   for (const auto& partition : topic.partitions) {
     const int moving = std::max(std::popcount(partition.adding), std::popcount(partition.removing));

@@ -5,6 +5,7 @@
 
 #include "health/backup_reasons.h"
 #include "health/links.h"
+#include "health/node_reports.h"
 #include "health/setting_warnings.h"
 
 namespace millrace::health {
@@ -19,6 +20,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   };
   if (cluster.quorum.leader == kNoNode) {
     add({no_quorum_leader()});
+    add(stuck_partitions(cluster));
   } else {
     add(missing_voters(cluster.quorum));
     add(unregistered_voters(cluster));
@@ -35,6 +37,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(slow_disks(cluster.conditions));
   add(bad_certificates(cluster.conditions));
   add(missing_authorizers(cluster.conditions));
+  add(node_findings(cluster.conditions, /*are_warnings=*/false));
   add(late_transactions(cluster.late_transactions));
   add(damaged_replicas(cluster.damaged_replicas));
   add(unreachable_nodes(cluster.unreachable_leaders));
@@ -46,6 +49,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   warn(throttling_leaders(cluster.conditions));
   warn(restricted_brokers(cluster.brokers));
   warn(expiring_certificates(cluster.conditions));
+  warn(node_findings(cluster.conditions, /*are_warnings=*/true));
   warn(unenforced_networks(cluster.unenforced_acls));
   warn(unknown_client_racks(cluster.conditions));
   warn(pending_compression(cluster.conditions));

@@ -15,6 +15,7 @@
 #include "broker/handlers/10003_describe_client_usage.h"
 #include "broker/handlers/10004_describe_zone_traffic.h"
 #include "broker/handlers/10005_manage_backups.h"
+#include "broker/handlers/10006_describe_node_health.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -216,6 +217,8 @@ constexpr std::array kTable{
         kCluster, "Millrace's own: the bytes that cross zones, by topic and client"),
     entry<kafka::ManageBackupsRequest, start_manage_backups>(
         kCluster, "Millrace's own: makes, lists, verifies and restores backups"),
+    entry<kafka::DescribeNodeHealthRequest, start_describe_node_health>(
+        kCluster, "Millrace's own: the report of this node for `cluster health`"),
 };
 
 }  // namespace

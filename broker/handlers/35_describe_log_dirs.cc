@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/node_status.h"
+#include "broker/node_health.h"
 #include "broker/requests/error_map.h"
 #include "broker/requests/fan_out_request.h"
 #include "broker/transactions/late_transaction.h"
@@ -43,7 +43,7 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
 
   void finish(HandlerContext& context) override {
     DescribeLogDirsResponse response;
-    const NodeStatus status = node_status_of(context.config(), context.metadata());
+    const health::NodeCondition status = node_condition_of(context.config(), context.metadata());
     response.throttle = status.throttles;
     response.topics_to_recompress = status.topics_to_recompress;
     response.unknown_racks = status.unknown_racks;
@@ -64,8 +64,8 @@ class PendingDescribeLogDirs final : public FanOutRequest<ReplicaInfoResponse> {
     for (const NodeLink& link : status.links)
       response.links.push_back(
           {link.to, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});
-    response.certificate_state = status.certificate.state;
-    response.certificate_problem = status.certificate.problem;
+    response.certificate_state = static_cast<std::int8_t>(status.certificate);
+    response.certificate_problem = status.certificate_problem;
     for (std::size_t slot = 0; slot < parts_.size(); ++slot) {
       if (responses_[slot].error && responses_[slot].error->code == ErrorCode::kStorageError) {
         directory.error_code = KafkaError::kKafkaStorageError;  // out of use as a whole

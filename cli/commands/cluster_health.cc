@@ -137,8 +137,11 @@ Outcome check_health(Context& context) {
   Outcome outcome;
   outcome.items.push_back(health_json(*health, shown));
   outcome.notes = std::move(health->notes);
-  for (const auto& warning : health->warnings) outcome.notes.push_back(warning.message);
-  if (shown.size() < health->reasons.size())
+  const bool is_wide = context.globals().output == OutputFormat::kWide;
+  const auto warnings = is_wide ? health->warnings : merge_by_kind(health->warnings);
+  for (const auto& warning : warnings) outcome.notes.push_back(warning.message);
+  if (is_brief &&
+      (shown.size() < health->reasons.size() || warnings.size() < health->warnings.size()))
     outcome.notes.emplace_back("-o wide shows each topic and node separately");
   for (const auto& rack : health->racks)
     outcome.notes.push_back(fmt::format("rack {} {}", rack.rack, rack.message));
@@ -162,7 +165,7 @@ std::vector<Field> reason_fields() {
        "certificate, no_authorizer, acl_network, writes_refused, "
        "late_transaction, link_broken, link_slow, metadata_differs, demoted, cordoned, throttled, "
        "restoring, backup_old, not_backed_up, compression_pending, unknown_rack, "
-       "no_margin or under_replicated"},
+       "no_margin, under_replicated, or another kind that a node reports"},
       {"subject", FieldType::kString, "the affected node or topic"},
       {"message", FieldType::kString, "what is wrong and what to do"}};
 }
@@ -187,8 +190,10 @@ Command cluster_health_command() {
           "could not restart with its certificate; a full or slow disk; a corrupt replica; a node "
           "without the authorizer that others have; a hanging transaction; "
           "a partition that has no leader, whose leader cannot use its log, or that is "
-          "under-replicated. Exits with 0 when healthy, with 1 when not. The table has one line "
-          "for each cause, -o wide and the other formats one for each topic.",
+          "under-replicated; another fault that a node reports. Exits with 0 when healthy, with 1 "
+          "when not. The table has one line "
+          "for each cause, -o wide and the other formats one for each topic. Warnings do not "
+          "change the exit code; those of one kind share a line, except with -o wide.",
       .options = {{.names = "--wait",
                    .value = "DURATION",
                    .text = "repeat the check until the cluster is healthy, for at most this long",

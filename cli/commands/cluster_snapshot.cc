@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 
 #include "base/ip_address.h"
 #include "cli/backup/backup_requests.h"
@@ -11,6 +13,7 @@
 #include "cli/commands/offline_logs.h"
 #include "cli/commands/scrub_view.h"
 #include "health/links.h"
+#include "health/node_reports.h"
 
 namespace millrace::cli {
 
@@ -18,7 +21,7 @@ namespace {
 
 health::TopicState topic_state_of(const MetadataTopic& topic,
                                   const std::map<std::string, TopicConfigs>& configs) {
-  health::TopicState state{.name = topic.name.value_or("")};
+  health::TopicState state{.name = topic.name.value_or(""), .id = topic.topic_id};
   if (const auto found = configs.find(state.name); found != configs.end())
     state.min_insync_replicas = found->second.min_insync_replicas;
   for (const auto& partition : topic.partitions) {
@@ -71,23 +74,46 @@ void add_cut_off_nodes(const Client& client, const std::vector<NodeView>& broker
   cluster.conditions.merge(read_node_conditions(quick, silent));
 }
 
-/// Fills in what only the individual nodes know. A node that does not respond is not asked again.
-void add_node_reports(Client& client, const std::vector<NodeView>& brokers,
-                      const std::optional<QuorumView>& quorum, kafka::MetadataResponse& metadata,
-                      health::ClusterSnapshot& cluster) {
-  auto logs = find_offline_logs(client, metadata);
-  cluster.offline_logs = std::move(logs.found);
-  cluster.unreachable_leaders = std::move(logs.unreachable);
+/// Requests the report of each broker that has one. Returns those brokers, and the unreachable
+/// ones.
+std::set<NodeId> add_node_reports(Client& client, const kafka::MetadataResponse& metadata,
+                                  health::ClusterSnapshot& cluster) {
+  std::set<NodeId> done;
+  for (const auto& broker : metadata.brokers) {
+    const auto node = client.advertised_node(metadata, broker.node_id);
+    if (node && !(*node)->has(kafka::ApiKey::kDescribeNodeHealth)) continue;
+    done.insert(broker.node_id);
+    const auto report = node ? read_node_health(**node, /*with_replicas=*/true)
+                             : Answer<health::NodeHealth>(problem(node.error()));
+    if (report) {
+      health::add_node_report(broker.node_id, *report, cluster);
+    } else {
+      health::add_unreachable_node(broker.node_id, report.error().message, cluster);
+    }
+  }
+  return done;
+}
+
+/// Apache Kafka and nodes of 0.4.0 and older have no report, so their state comes from Metadata and
+/// DescribeLogDirs. A node that does not respond is not asked again.
+void add_nodes_without_reports(Client& client, kafka::MetadataResponse metadata,
+                               const std::set<NodeId>& done, health::ClusterSnapshot& cluster) {
+  OfflineLogs logs = find_offline_logs(client, metadata, done);
+  std::ranges::move(logs.found, std::back_inserter(cluster.offline_logs));
+  for (auto& [node, why] : logs.unreachable)
+    health::add_unreachable_node(node, std::move(why), cluster);
   std::erase_if(metadata.brokers, [&](const auto& broker) {
-    return cluster.unreachable_leaders.contains(broker.node_id);
+    return done.contains(broker.node_id) || cluster.unreachable.contains(broker.node_id);
   });
-  if (quorum) add_fenced_brokers(brokers, *quorum, metadata);
-  cluster.conditions = read_node_conditions(client, metadata);
-  cluster.late_transactions = read_late_transactions(client, metadata, cluster.conditions);
+  std::map<NodeId, NodeCondition> conditions = read_node_conditions(client, metadata);
+  if (conditions.empty()) return;
+  std::ranges::move(read_late_transactions(client, metadata, conditions),
+                    std::back_inserter(cluster.late_transactions));
   std::erase_if(metadata.brokers,
-                [&](const auto& broker) { return !cluster.conditions.contains(broker.node_id); });
-  cluster.damaged_replicas = ScrubView(client, metadata).damage();
-  add_cut_off_nodes(client, brokers, cluster);
+                [&](const auto& broker) { return !conditions.contains(broker.node_id); });
+  std::ranges::copy(ScrubView(client, metadata).damage(),
+                    std::back_inserter(cluster.damaged_replicas));
+  cluster.conditions.merge(conditions);
 }
 
 health::BackupState read_backup_state(Client& client) {
@@ -113,7 +139,9 @@ Answer<health::ClusterSnapshot> read_from_bootstrap_node(Client& client,
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
   auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
   cluster.backups = read_backup_state(client);
-  add_node_reports(client, brokers.nodes, quorum, metadata, cluster);
+  if (quorum) add_fenced_brokers(brokers.nodes, *quorum, metadata);
+  add_nodes_without_reports(client, metadata, add_node_reports(client, metadata, cluster), cluster);
+  add_cut_off_nodes(client, brokers.nodes, cluster);
   if (std::ranges::any_of(cluster.conditions,
                           [](const auto& node) { return node.second.has_authorizer; }))
     cluster.unenforced_acls = read_unenforced_acls(client, notes);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "health/node_health_codec.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
+#include "proto/kafka/messages/describe_node_health.h"
 
 namespace millrace::cli {
 
@@ -31,7 +33,44 @@ DescribeLogDirsRequest request_for_led_partitions(const kafka::MetadataResponse&
   return request;
 }
 
+/// For Apache Kafka, and for nodes of 0.4.0 and older.
+std::optional<NodeCondition> read_condition_from_log_dirs(NodeSession& node) {
+  if (!node.has(kafka::ApiKey::kDescribeLogDirs)) return std::nullopt;
+  const auto response = node.ask<DescribeLogDirsResponse>(request_without_topics);
+  if (!response) return std::nullopt;
+  NodeCondition condition;
+  condition.is_disk_full = std::any_of(response->results.begin(), response->results.end(),
+                                       [](const auto& directory) { return directory.is_full; });
+  if (!response->results.empty()) condition.slow_disk = response->results.front().slow_reason;
+  condition.certificate = static_cast<CertificateCondition>(response->certificate_state);
+  condition.certificate_problem = response->certificate_problem;
+  condition.throttles = response->throttle;
+  condition.topics_to_recompress = response->topics_to_recompress;
+  condition.unknown_racks = response->unknown_racks;
+  for (const auto& link : response->links) {
+    condition.links.push_back(
+        {link.node_id, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});
+  }
+  condition.has_authorizer = response->has_authorizer ||
+                             response->error_code == kafka::KafkaError::kClusterAuthorizationFailed;
+  return condition;
+}
+
 }  // namespace
+
+Answer<health::NodeHealth> read_node_health(NodeSession& node, bool with_replicas) {
+  CLI_LET(response, node.ask<kafka::DescribeNodeHealthResponse>([&](std::int16_t) {
+    kafka::DescribeNodeHealthRequest request;
+    request.with_replicas = with_replicas;
+    return request;
+  }));
+  if (response.error_code == kafka::KafkaError::kClusterAuthorizationFailed)
+    return health::NodeHealth{{.has_authorizer = true}, {}};
+  auto report = health::decode_node_health(response.report.view());
+  if (report && response.error_code == kafka::KafkaError::kNone) return *std::move(report);
+  return problem({ExitCode::kFailed, "INVALID_REPORT", "",
+                  response.error_message.value_or("its report cannot be parsed"), ""});
+}
 
 std::vector<LateTransaction> read_late_transactions(Client& client,
                                                     const kafka::MetadataResponse& metadata,
@@ -84,25 +123,13 @@ std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
   std::map<NodeId, NodeCondition> conditions;
   for (const auto& broker : metadata.brokers) {
     const auto node = client.advertised_node(metadata, broker.node_id);
-    if (!node || !(*node)->has(kafka::ApiKey::kDescribeLogDirs)) continue;
-    const auto response = (*node)->ask<DescribeLogDirsResponse>(request_without_topics);
-    if (!response) continue;
-    auto& condition = conditions[broker.node_id];
-    condition.is_disk_full = std::any_of(response->results.begin(), response->results.end(),
-                                         [](const auto& directory) { return directory.is_full; });
-    if (!response->results.empty()) condition.slow_disk = response->results.front().slow_reason;
-    condition.certificate = static_cast<CertificateCondition>(response->certificate_state);
-    condition.certificate_problem = response->certificate_problem;
-    condition.throttles = response->throttle;
-    condition.topics_to_recompress = response->topics_to_recompress;
-    condition.unknown_racks = response->unknown_racks;
-    for (const auto& link : response->links) {
-      condition.links.push_back(
-          {link.node_id, link.is_broken, link.slow_round_trip_ms, link.has_other_metadata});
+    if (!node) continue;
+    if ((*node)->has(kafka::ApiKey::kDescribeNodeHealth)) {
+      if (auto report = read_node_health(**node, /*with_replicas=*/false))
+        conditions[broker.node_id] = std::move(report->condition);
+    } else if (auto condition = read_condition_from_log_dirs(**node)) {
+      conditions[broker.node_id] = *std::move(condition);
     }
-    condition.has_authorizer =
-        response->has_authorizer ||
-        response->error_code == kafka::KafkaError::kClusterAuthorizationFailed;
   }
   return conditions;
 }

@@ -14,12 +14,15 @@ using health::CertificateCondition;
 using health::LateTransaction;
 using health::NodeCondition;
 
+/// Requests the node's own report. Requires: the node has DescribeNodeHealth.
+Answer<health::NodeHealth> read_node_health(NodeSession& node, bool with_replicas);
+
 /// Requests the condition of every broker in `metadata`. Omits brokers that are unreachable or do
 /// not support the request.
 std::map<NodeId, NodeCondition> read_node_conditions(Client& client,
                                                      const kafka::MetadataResponse& metadata);
 
-/// Requests the late transactions from the leaders among `nodes`.
+/// Requests the late transactions from the leaders among `nodes`, with DescribeLogDirs.
 std::vector<LateTransaction> read_late_transactions(Client& client,
                                                     const kafka::MetadataResponse& metadata,
                                                     const std::map<NodeId, NodeCondition>& nodes);

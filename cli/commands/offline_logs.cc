@@ -32,9 +32,11 @@ void add_offline(const MetadataResponse& told, NodeId leader, std::vector<Offlin
 
 }  // namespace
 
-OfflineLogs find_offline_logs(Client& client, const MetadataResponse& metadata) {
+OfflineLogs find_offline_logs(Client& client, const MetadataResponse& metadata,
+                              const std::set<NodeId>& skipped) {
   OfflineLogs logs;
   for (const NodeId leader : leaders_in(metadata)) {
+    if (skipped.contains(leader)) continue;
     const auto node = client.advertised_node(metadata, leader);
     const auto told = node ? (*node)->ask<MetadataResponse>(all_topics)
                            : Answer<MetadataResponse>(problem(node.error()));

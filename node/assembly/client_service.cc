@@ -65,19 +65,18 @@ void log_altered(const SettingMap& before, const SettingMap& after, const char* 
   }
 }
 
-/// Of the certificate for other nodes and those for clients.
-broker::NodeCertificate worst_certificate(
-    const ClusterMember& member, const std::vector<std::shared_ptr<ListenerTls>>& listeners,
-    TimestampMs now) {
-  broker::NodeCertificate worst;
-  const auto compare = [&](const CertificateSample& sample) {
-    const auto state = static_cast<std::int8_t>(sample.state);
-    if (state > worst.state) worst = {state, sample.problem};
-  };
+/// Reports the worst of the certificate for other nodes and those for clients.
+void add_certificates(const ClusterMember& member,
+                      const std::vector<std::shared_ptr<ListenerTls>>& listeners, TimestampMs now,
+                      health::NodeCondition& to) {
+  std::vector<CertificateSample> samples;
   if (const auto peers = member.peer_sample(); peers && peers->certificate)
-    compare(*peers->certificate);
-  for (const auto& each : listeners) compare(evaluate_certificate(each->expiry(), now));
-  return worst;
+    samples.push_back(*peers->certificate);
+  for (const auto& each : listeners) samples.push_back(evaluate_certificate(each->expiry(), now));
+  const auto worst = std::ranges::max_element(samples, {}, &CertificateSample::state);
+  if (worst == samples.end()) return;
+  to.certificate = static_cast<health::CertificateCondition>(worst->state);
+  to.certificate_problem = worst->problem;
 }
 
 broker::SaslConfig with_secret(broker::SaslConfig sasl) {
@@ -144,8 +143,9 @@ void ClientService::make_shards(const Options& options) {
     const auto space = files.space(path);
     return space ? std::optional(*space) : std::nullopt;
   };
-  const auto certificate = [this, tls = options.tls] {
-    return worst_certificate(member_, tls, around_.clock.wall_now());
+  const auto add_condition = [this, tls = options.tls](health::NodeCondition& condition) {
+    condition.is_disk_full = is_disk_full();
+    add_certificates(member_, tls, around_.clock.wall_now(), condition);
   };
   std::optional<broker::TierMemory> tier_memory;
   if (config.bucket) {
@@ -164,9 +164,8 @@ void ClientService::make_shards(const Options& options) {
         random.next(),
         blocks_.get(),
         disk_space,
-        [this] { return is_disk_full(); },
+        add_condition,
         &loggers_,
-        certificate,
         sasl_.listeners.empty() ? nullptr : &sasl_,
         [this](std::size_t count) {
           return listener_->client_quotas().top_clients(count, around_.clock.now());

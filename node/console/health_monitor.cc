@@ -1,14 +1,12 @@
 #include "node/console/health_monitor.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <iterator>
 
 #include "base/ip_address.h"
 #include "broker/topic_traits.h"
 #include "health/causes.h"
 #include "health/image_snapshot.h"
+#include "health/node_reports.h"
 #include "node/console/topic_changes.h"
 
 namespace millrace::node {
@@ -35,34 +33,6 @@ health::BackupState backup_state_of(const controller::MetadataImage& image, Time
   return state;
 }
 
-bool leads_partitions(const health::ClusterSnapshot& cluster, NodeId node) {
-  return std::ranges::any_of(cluster.topics, [&](const health::TopicState& topic) {
-    return std::ranges::count(topic.partitions, node, &health::PartitionState::leader) > 0;
-  });
-}
-
-/// Without a quorum no ISR can shrink, so the metadata does not show that writes fail.
-health::HealthReasons stuck_partitions(const health::ClusterSnapshot& cluster,
-                                       const CollectedReports& summaries) {
-  if (cluster.quorum.leader != kNoNode) return {};
-  const auto is_unreachable = [&](NodeId node) {
-    const auto found = summaries.find(node);
-    return found != summaries.end() && found->second.is_unreachable;
-  };
-  std::size_t count = 0;
-  for (const health::TopicState& topic : cluster.topics) {
-    for (const health::PartitionState& partition : topic.partitions)
-      count += std::ranges::any_of(partition.isr, is_unreachable) ? 1 : 0;
-  }
-  if (count == 0) return {};
-  return {{"writes_refused", "quorum",
-           fmt::format("writes with acks=all are failing in {} partition{}, because an in-sync "
-                       "replica does not respond "
-                       "and the quorum cannot remove it; start the nodes that are down",
-                       count, count == 1 ? "" : "s"),
-           count}};
-}
-
 }  // namespace
 
 const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
@@ -84,9 +54,7 @@ const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
   evaluated_at_ = now;
   snapshot_.backups = backup_state_of(*image_, wall_now);
   result_ = health::evaluate_health(snapshot_);
-  health::HealthReasons reasons = stuck_partitions(snapshot_, summaries);
-  std::ranges::move(health::merge_by_cause(result_.reasons), std::back_inserter(reasons));
-  result_.reasons = std::move(reasons);
+  result_.reasons = health::merge_by_cause(result_.reasons);
   return result_;
 }
 
@@ -110,41 +78,18 @@ void HealthMonitor::set_quorum(const ClusterView& view, const CollectedReports& 
 }
 
 void HealthMonitor::set_node_reports(const CollectedReports& summaries) {
-  snapshot_.conditions.clear();
-  snapshot_.unreachable_leaders.clear();
-  snapshot_.offline_logs.clear();
-  snapshot_.damaged_replicas.clear();
-  snapshot_.late_transactions.clear();
+  health::remove_node_reports(snapshot_);
   for (const auto& [node, collected] : summaries) {
-    if (collected.is_unreachable && leads_partitions(snapshot_, node))
-      snapshot_.unreachable_leaders[node] = collected.problem + "; see its log and /readyz";
-    if (!collected.report) continue;
-    snapshot_.conditions[node] = collected.report->summary.condition;
-    for (const ReplicaReport& replica : collected.report->summary.faulty_replicas)
-      add_fault(node, replica);
+    if (collected.is_unreachable)
+      health::add_unreachable_node(node, collected.problem + "; see its log and /readyz",
+                                   snapshot_);
+    if (collected.report) health::add_node_report(node, collected.report->summary, snapshot_);
   }
-}
-
-void HealthMonitor::add_fault(NodeId node, const ReplicaReport& replica) {
-  const controller::Partition* const partition = image_->partition(replica.id);
-  if (partition == nullptr) return;
-  const std::string& topic = image_->topic(replica.id.topic_id)->name;
-  const PartitionIndex index = replica.id.partition;
-  if (!replica.corruption.empty()) {
-    snapshot_.damaged_replicas.push_back({topic, index, node, replica.corruption,
-                                          replica.waits_for_repair, partition->replicas.size(),
-                                          partition->isr.size()});
-  }
-  if (partition->leader != node) return;
-  if (replica.is_offline) snapshot_.offline_logs.push_back({topic, index, node});
-  if (const auto& late = replica.late_transaction)
-    snapshot_.late_transactions.push_back({topic, index, late->producer, late->first_offset});
 }
 
 HealthMonitor::Fingerprint HealthMonitor::fingerprint(const CollectedReports& summaries) const {
-  Fingerprint print{snapshot_.quorum.leader, {}, snapshot_.conditions};
+  Fingerprint print{snapshot_.quorum.leader, {}, snapshot_.conditions, snapshot_.unreachable};
   for (const auto& [node, collected] : summaries) {
-    if (collected.is_unreachable) print.unreachable.insert(node);
     if (!collected.report) continue;
     for (const ReplicaReport& replica : collected.report->summary.faulty_replicas)
       print.faults.emplace_back(node, replica);

@@ -34,7 +34,6 @@ class HealthMonitor {
 
   void set_quorum(const ClusterView& view, const CollectedReports& summaries);
   void set_node_reports(const CollectedReports& summaries);
-  void add_fault(NodeId node, const ReplicaReport& replica);
   [[nodiscard]] Fingerprint fingerprint(const CollectedReports& summaries) const;
 
   controller::ImagePtr image_ = controller::MetadataImage::empty();

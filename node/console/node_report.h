@@ -9,13 +9,15 @@
 #include "base/zone_traffic.h"
 #include "broker/client_quota.h"
 #include "broker/groups/group_details.h"
-#include "health/cluster_snapshot.h"
+#include "health/node_health.h"
 #include "node/console/history.h"
 #include "node/metrics/memory_report.h"
 
 /// What only the individual nodes know, and report to the node that serves the console. Everything
 /// else comes from that node's metadata image. The encoding: docs/formats/console.md.
 namespace millrace::node {
+
+using health::ReplicaReport;
 
 /// From this millrace.version on, a program responds to requests for reports.
 inline constexpr std::int16_t kReportsVersion = 4;
@@ -64,28 +66,6 @@ struct Traffic {
   friend bool operator==(const Traffic&, const Traffic&) = default;
 };
 
-struct ReplicaReport {
-  struct LateTransaction {
-    ProducerId producer;
-    Offset first_offset;
-    TimestampMs since;
-
-    friend bool operator==(const LateTransaction&, const LateTransaction&) = default;
-  };
-
-  TopicPartitionId id;
-  Offset log_start{0};
-  Offset log_end{0};
-  Offset high_watermark{0};
-  std::uint64_t bytes = 0;
-  bool is_offline = false;
-  std::string corruption{};  // the file and position; empty if none is known
-  bool waits_for_repair = false;
-  std::optional<LateTransaction> late_transaction{};  // only of a leader
-
-  friend bool operator==(const ReplicaReport&, const ReplicaReport&) = default;
-};
-
 /// When the leader of the metadata quorum has last heard from a voter.
 struct VoterContact {
   NodeId node;
@@ -95,10 +75,10 @@ struct VoterContact {
   friend bool operator==(const VoterContact&, const VoterContact&) = default;
 };
 
-struct NodeSummary {
+/// The node's health, and the figures of the console's overview.
+struct NodeSummary : health::NodeHealth {
   std::string version;
   TimestampMs started_at{0};
-  health::NodeCondition condition;
   std::uint64_t disk_total_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t log_bytes = 0;
@@ -109,8 +89,7 @@ struct NodeSummary {
   std::optional<double> ack_p99_ms;
   std::uint64_t connections = 0;
   std::uint64_t groups = 0;
-  std::vector<VoterContact> voters;            // empty unless the node leads the quorum
-  std::vector<ReplicaReport> faulty_replicas;  // offline, corrupt, or with a late transaction
+  std::vector<VoterContact> voters;  // empty unless the node leads the quorum
   /// False until the node has visited all its replicas once; their faults and sizes are unknown
   /// then.
   bool has_survey = true;

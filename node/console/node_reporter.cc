@@ -190,10 +190,10 @@ void NodeReporter::report_from_shards(std::function<NodeReport(const broker::Sha
 }
 
 void NodeReporter::report_summary(const ClusterView& view, Done done) {
-  using Part = std::pair<broker::NodeStatus, broker::ShardMemory>;
+  using Part = std::pair<health::NodeCondition, broker::ShardMemory>;
   on_all_shards<Part>(
       [](const broker::Shard& shard, std::size_t index) {
-        return Part(index == 0 ? shard.node_status() : broker::NodeStatus(), shard.memory());
+        return Part(index == 0 ? shard.node_condition() : health::NodeCondition(), shard.memory());
       },
       [this, view, done = std::move(done)](const std::vector<Part>& parts) mutable {
         std::vector<broker::ShardMemory> shards;
@@ -206,19 +206,11 @@ void NodeReporter::report_summary(const ClusterView& view, Done done) {
 }
 
 NodeSummary NodeReporter::summary_of(const ClusterView& view,
-                                     const broker::NodeStatus& status) const {
+                                     const health::NodeCondition& condition) const {
   NodeSummary summary;
   summary.version = program_version();
   summary.started_at = context_.started_at;
-  summary.condition = {status.is_disk_full,
-                       static_cast<health::CertificateCondition>(status.certificate.state),
-                       status.certificate.problem,
-                       status.has_authorizer,
-                       status.slow_disk,
-                       status.links,
-                       status.throttles,
-                       status.topics_to_recompress,
-                       status.unknown_racks};
+  summary.condition = condition;
   const storage::Space disk = context_.disk_space();
   summary.disk_total_bytes = disk.total_bytes;
   summary.disk_free_bytes = disk.free_bytes;

@@ -66,7 +66,7 @@ class NodeReporter {
                        std::vector<std::optional<TopicPartitionId>> positions);
   void report_summary(const ClusterView& view, Done done);
   [[nodiscard]] NodeSummary summary_of(const ClusterView& view,
-                                       const broker::NodeStatus& status) const;
+                                       const health::NodeCondition& condition) const;
   [[nodiscard]] NodeReport topics_report(const controller::MetadataImage& image) const;
   [[nodiscard]] NodeReport history_report(const ReportRequest& request,
                                           const controller::MetadataImage& image) const;

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "node/console/shard_reports.h"
-
 namespace millrace::node {
 namespace {
 
@@ -20,9 +18,7 @@ void add_to_survey(const broker::PartitionStats& stats, ReplicaSurvey& survey) {
     ++topic.led_partitions;
   }
   survey.forecast.add(stats);
-  if (stats.is_offline || !stats.scrub.damage.empty() ||
-      (stats.is_leader && stats.has_late_transaction))
-    survey.faulty.push_back(replica_report_of(stats));
+  if (broker::is_faulty(stats)) survey.faulty.push_back(broker::replica_report_of(stats));
 }
 
 }  // namespace

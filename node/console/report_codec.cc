@@ -1,15 +1,19 @@
 #include "node/console/report_codec.h"
 
 #include <algorithm>
-#include <cstring>
 #include <numeric>
 
+#include "health/node_health_codec.h"
 #include "proto/console.pb.h"
 
 namespace millrace::node {
 namespace {
 
 namespace wire = millrace::console::v1;
+using health::bytes_of_id;
+using health::read_replica;
+using health::topic_id_from;
+using health::write_replica;
 
 /// No protobuf message begins with this byte, so no command does.
 constexpr std::uint8_t kReportRequestMark = 0;
@@ -22,53 +26,9 @@ SharedBytes serialize_after(std::vector<std::uint8_t> bytes,
   return SharedBytes::own(std::move(bytes));
 }
 
-std::string bytes_of_id(const TopicId& id) {
-  return std::string(as_text(id.uuid().bytes()));
-}
-
-/// Returns the zero id, which no topic has, unless there are 16 bytes.
-TopicId topic_id_from(std::string_view bytes) {
-  std::array<std::uint8_t, Uuid::kBytes> id{};
-  if (bytes.size() == id.size()) std::memcpy(id.data(), bytes.data(), id.size());
-  return TopicId(Uuid(id));
-}
-
 template <class Value>
 std::optional<Value> if_present(bool is_present, Value value) {
   return is_present ? std::optional(value) : std::nullopt;
-}
-
-void write_replica(const ReplicaReport& from, wire::Replica& to) {
-  to.set_topic_id(bytes_of_id(from.id.topic_id));
-  to.set_partition(from.id.partition.value());
-  to.set_log_start(from.log_start.value());
-  to.set_log_end(from.log_end.value());
-  to.set_high_watermark(from.high_watermark.value());
-  to.set_bytes(from.bytes);
-  to.set_is_offline(from.is_offline);
-  to.set_corruption(from.corruption);
-  to.set_waits_for_repair(from.waits_for_repair);
-  if (const auto& late = from.late_transaction) {
-    to.mutable_late_transaction()->set_producer(late->producer.value());
-    to.mutable_late_transaction()->set_first_offset(late->first_offset.value());
-    to.mutable_late_transaction()->set_since(late->since.value());
-  }
-}
-
-ReplicaReport read_replica(const wire::Replica& from) {
-  const wire::LateTransaction& late = from.late_transaction();
-  return {{topic_id_from(from.topic_id()), PartitionIndex(from.partition())},
-          Offset(from.log_start()),
-          Offset(from.log_end()),
-          Offset(from.high_watermark()),
-          from.bytes(),
-          from.is_offline(),
-          from.corruption(),
-          from.waits_for_repair(),
-          if_present(from.has_late_transaction(),
-                     ReplicaReport::LateTransaction{ProducerId(late.producer()),
-                                                    Offset(late.first_offset()),
-                                                    TimestampMs(late.since())})};
 }
 
 void write_memory(const MemoryReport& from, wire::Memory& to) {
@@ -92,21 +52,7 @@ MemoryReport read_memory(const wire::Memory& from) {
 void write_summary(const NodeSummary& from, wire::Summary& to) {
   to.set_version(from.version);
   to.set_started_at(from.started_at.value());
-  to.set_is_disk_full(from.condition.is_disk_full);
-  to.set_slow_disk(from.condition.slow_disk);
-  to.set_throttles(from.condition.throttles);
-  for (const auto& topic : from.condition.topics_to_recompress) to.add_topics_to_recompress(topic);
-  for (const auto& rack : from.condition.unknown_racks) to.add_unknown_racks(rack);
-  to.set_certificate_state(static_cast<std::uint32_t>(from.condition.certificate));
-  to.set_certificate_problem(from.condition.certificate_problem);
-  to.set_has_authorizer(from.condition.has_authorizer);
-  for (const NodeLink& link : from.condition.links) {
-    auto& added = *to.add_links();
-    added.set_to(link.to.value());
-    added.set_is_broken(link.is_broken);
-    added.set_slow_round_trip_ms(link.slow_round_trip_ms);
-    added.set_has_other_metadata(link.has_other_metadata);
-  }
+  health::write_node_health(from, to);
   if (from.memory.limit_bytes > 0) write_memory(from.memory, *to.mutable_memory());
   to.set_disk_total_bytes(from.disk_total_bytes);
   to.set_disk_free_bytes(from.disk_free_bytes);
@@ -127,29 +73,12 @@ void write_summary(const NodeSummary& from, wire::Summary& to) {
     if (contact.log_end_offset) voter.set_log_end_offset(*contact.log_end_offset);
     if (contact.last_fetch_ms_ago) voter.set_last_fetch_ms_ago(*contact.last_fetch_ms_ago);
   }
-  for (const ReplicaReport& replica : from.faulty_replicas)
-    write_replica(replica, *to.add_faulty_replicas());
 }
 
 NodeSummary read_summary(const wire::Summary& from) {
-  constexpr auto kWorst = static_cast<std::uint32_t>(health::CertificateCondition::kExpired);
-  NodeSummary to;
+  NodeSummary to{health::read_node_health(from)};
   to.version = from.version();
   to.started_at = TimestampMs(from.started_at());
-  to.condition = {
-      from.is_disk_full(),
-      static_cast<health::CertificateCondition>(std::min(from.certificate_state(), kWorst)),
-      from.certificate_problem(),
-      from.has_authorizer(),
-      from.slow_disk(),
-      {},
-      from.throttles(),
-      {from.topics_to_recompress().begin(), from.topics_to_recompress().end()},
-      {from.unknown_racks().begin(), from.unknown_racks().end()}};
-  for (const auto& link : from.links()) {
-    to.condition.links.push_back({NodeId(link.to()), link.is_broken(), link.slow_round_trip_ms(),
-                                  link.has_other_metadata()});
-  }
   to.memory = read_memory(from.memory());
   to.disk_total_bytes = from.disk_total_bytes();
   to.disk_free_bytes = from.disk_free_bytes();
@@ -167,8 +96,6 @@ NodeSummary read_summary(const wire::Summary& from) {
                          if_present(voter.has_log_end_offset(), voter.log_end_offset()),
                          if_present(voter.has_last_fetch_ms_ago(), voter.last_fetch_ms_ago())});
   }
-  for (const wire::Replica& replica : from.faulty_replicas())
-    to.faulty_replicas.push_back(read_replica(replica));
   return to;
 }
 

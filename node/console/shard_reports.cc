@@ -6,21 +6,11 @@
 
 namespace millrace::node {
 
-ReplicaReport replica_report_of(const broker::PartitionStats& stats) {
-  ReplicaReport report{
-      stats.id,    stats.log_start,  stats.log_end,      stats.high_watermark,
-      stats.bytes, stats.is_offline, stats.scrub.damage, stats.scrub.waits_for_repair};
-  if (const auto& open = stats.oldest_transaction;
-      open && stats.is_leader && stats.has_late_transaction)
-    report.late_transaction = {open->producer, open->first_offset, open->since};
-  return report;
-}
-
 NodeReport report_replicas_of_topic(const broker::Shard& shard, TopicId topic) {
   NodeReport report;
   shard.visit_partitions({topic, PartitionIndex(0)}, [&](const broker::PartitionStats& stats) {
     if (stats.id.topic_id != topic) return false;
-    report.replicas.push_back(replica_report_of(stats));
+    report.replicas.push_back(broker::replica_report_of(stats));
     return true;
   });
   return report;
@@ -30,7 +20,7 @@ NodeReport report_replicas(const broker::Shard& shard, const std::vector<TopicPa
   NodeReport report;
   for (const TopicPartitionId& id : ids) {
     shard.visit_partitions(id, [&](const broker::PartitionStats& stats) {
-      if (stats.id == id) report.replicas.push_back(replica_report_of(stats));
+      if (stats.id == id) report.replicas.push_back(broker::replica_report_of(stats));
       return false;
     });
   }

@@ -10,8 +10,6 @@
 /// loop.
 namespace millrace::node {
 
-ReplicaReport replica_report_of(const broker::PartitionStats& stats);
-
 NodeReport report_replicas_of_topic(const broker::Shard& shard, TopicId topic);
 NodeReport report_replicas(const broker::Shard& shard, const std::vector<TopicPartitionId>& ids);
 NodeReport report_groups(const broker::Shard& shard);

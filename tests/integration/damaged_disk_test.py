@@ -9,6 +9,7 @@ import unittest
 
 import confluent_kafka
 import harness
+from harness import health
 from harness.quorum_cluster import QuorumCluster
 
 VALUES = [b"%d-" % number * 50 for number in range(3_000)]
@@ -70,10 +71,8 @@ class DamagedDiskTest(unittest.TestCase):
         return {int(offset): value.encode() for offset, value in (line.split() for line in text.splitlines())}
 
     def wait_for_reason(self, kind):
-        def messages():
-            health = json.loads(self.cluster.millrace(self.cluster.address, "cluster", "health", "-o", "json", check=False).stdout)
-            return [each["message"] for item in health["items"] for each in item["reasons"] if each["kind"] == kind]
-        return harness.wait_until(messages, f"cluster health to say {kind}", pause=0.2)[0]
+        node = next(node for node in self.cluster.nodes if node.process.poll() is None)
+        return next(each["message"] for each in health.wait_for_agreement(node, kind)["reasons"] if each["kind"] == kind)
 
     def wait_for_repair(self, topic, node, whole):
         harness.wait_until(lambda: stored(node, topic) == whole, "the same bytes as before")

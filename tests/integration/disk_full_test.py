@@ -15,7 +15,7 @@ import tempfile
 import unittest
 
 import harness
-from harness import mirrors, s3_server, tiers
+from harness import health, mirrors, s3_server, tiers
 from harness.acked_writers import AckedWriters, librdkafka
 from harness.quorum_cluster import QuorumCluster
 
@@ -185,9 +185,8 @@ class DiskFullTest(DiskTest):
         self.assertGreaterEqual(len(writers.stored()), acked)
         self.assertTrue(self.node.is_ready())
         self.assertIn("no space left", self.node.readyz()[1])
-        health = self.node.millrace("cluster", "health", "-o", "json", check=False)
-        self.assertEqual(health.returncode, 1, health.stderr)
-        self.assertIn('"disk_full"', health.stdout)
+        self.assertEqual(self.node.millrace("cluster", "health", check=False).returncode, 1)
+        health.wait_for_agreement(self.node, "disk_full")
         return acked
 
     def check_space_heals(self, writers, acked):

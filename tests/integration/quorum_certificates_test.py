@@ -6,6 +6,7 @@ import json
 import unittest
 
 import harness
+from harness import health
 from harness.quorum_cluster import QuorumCluster
 
 USAGE = 2
@@ -60,6 +61,7 @@ class QuorumCertificatesTest(unittest.TestCase):
         node = self.cluster.node(3)
         self.certify(node, usage="serverAuth")
         harness.wait_until(lambda: self.certificate_reasons() == ["node 3"], "health to tell of the certificate")
+        health.wait_for_agreement(self.cluster.node(1), "certificate")
         self.assertFalse(self.can_stop(3))
         harness.wait_until(lambda: self.can_stop(1), "node 1 to have nothing to fear")
         checked = harness.run([*node.command(), "--check"], check=False)

@@ -5,7 +5,7 @@ import json
 import unittest
 
 import harness
-from harness import namespaces
+from harness import health, namespaces
 from harness.acked_writers import AckedWriters, librdkafka
 from harness.volatile_disk import VolatileDisk, cluster_on
 
@@ -31,8 +31,7 @@ class SlowDiskTest(unittest.TestCase):
         harness.wait_until(lambda: f"fast for {pause} s" in node.log_text(), "the node to log that its disk is slow")
         harness.wait_until(lambda: self.in_sync(node) == 0, "the node to leave every ISR")
         self.assertIn("millrace_disk_slow 1", node.metrics())
-        health = self.cluster.millrace(self.cluster.node(1).address, "cluster", "health", "-o", "json", check=False)
-        reasons = json.loads(health.stdout)["items"][0]["reasons"]
+        reasons = health.wait_for_agreement(self.cluster.node(1), "disk_slow")["reasons"]
         self.assertEqual([each["subject"] for each in reasons if each["kind"] == "disk_slow"], [f"node {node.number}"])
 
     def test_the_node_steps_aside_unless_it_is_needed_and_returns_with_growing_pauses(self):

@@ -12,7 +12,7 @@ import pathlib
 import unittest
 
 import harness
-from harness import released, tiers
+from harness import health, released, tiers
 from harness.compression import bytes_saved_by_replication, stored_codecs
 from harness.upgrade_case import UpgradeCase
 
@@ -36,6 +36,7 @@ class RollbackTest(UpgradeCase):
     def restart(self, node: harness.Node, programs: pathlib.Path, kill: bool = False) -> None:
         """After the restart, the cluster reads the objects of all earlier steps, and adds its own."""
         super().restart(node, programs, kill)
+        harness.run([self.old / "millrace", "-b", node.address, "cluster", "health", "--wait", "60s"])
         node.millrace("produce", "archive", stdin=tiers.lines(self.archived, self.archived + ARCHIVED_RECORDS))
         self.archived += ARCHIVED_RECORDS
         self.backups.append((self.millrace("backup", "now", "-o", "name").stdout.strip(), self.archived))
@@ -75,6 +76,24 @@ class RollbackTest(UpgradeCase):
             self.restart(node, harness.BIN, kill=True)
         self.check_nothing_is_lost()
         self.check_backups()
+
+    def test_both_commands_find_the_faults_of_both_releases(self) -> None:
+        for node in self.cluster.nodes[:2]:
+            node.programs = harness.BIN
+        self.cluster.start()
+        self.millrace("cluster", "health", "--wait", "60s")
+        self.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x")
+        for node in self.cluster.nodes:
+            pathlib.Path(node.settings["millrace.peer.tls.key.file"]).write_text("no key")
+
+        def health_by(programs: pathlib.Path) -> str:
+            return harness.run([programs / "millrace", "-b", self.cluster.address, "cluster", "health", "-o", "json"], check=False).stdout
+
+        harness.wait_until(lambda: health_by(self.old).count('"kind": "certificate"') == 3, "the old command to name all three nodes")
+        self.assertIn("unknown_rack", health_by(self.old))
+        self.assertEqual(health_by(harness.BIN), health_by(self.old))
+        for node in self.cluster.nodes:
+            health.wait_for_agreement(node, "certificate")
 
     def test_the_previous_release_opens_what_offline_commands_have_written(self) -> None:
         self.cluster.start()

@@ -6,11 +6,10 @@ import json
 import threading
 import time
 import unittest
-import urllib.request
 
 import confluent_kafka
 import harness
-from harness import namespaces, zone_network
+from harness import health, namespaces, zone_network
 from harness.zone_cluster import NODES, ZoneCluster, around, zone_of
 
 PARTITIONS = 6
@@ -110,11 +109,9 @@ class ZonesTest(ZonesUnderLoad):
             self.assertNotIn("no_quorum_leader", [each["kind"] for each in self.health(self.cluster.node(4))["reasons"]])
         self.assertEqual([made - began for made in self.lost() if made > began + LEASE_SECONDS], [])
         with zone_network.cut(zone_network.between([zone_network.address_of(5)], [zone_network.address_of(6)])):
-            harness.wait_until(lambda: "node 5 runs, but has no working connection with node 6" in self.console(), "the console to name the link")
-
-    def console(self):
-        with urllib.request.urlopen(f"http://{self.outside.http}/api/v1/cluster", timeout=20) as response:
-            return response.read().decode()
+            harness.wait_until(lambda: "node 5 runs, but has no working connection with node 6" in str(health.of_console(self.outside)),
+                               "the console to name the link")
+            health.wait_for_agreement(self.outside, "link_broken")
 
     def check_demotion(self):
         harness.wait_until(lambda: 1 in self.leading_zones(), "zone 1 to lead again", 60)

@@ -22,7 +22,8 @@ LAYERS = {
     "controller/metadata/subjects": ["base", "controller/metadata", "proto/command.pb.h", "proto/metadata.pb.h"],
     "health": ["base", "health"],
     "inspect": ["base", "inspect", "proto/kafka/records", "security"],
-    "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata", "security/base64.h",
+    "broker": ["base", "broker", "proto/kafka", "=storage", "controller/metadata", "health/node_health.h",
+               "health/node_health_codec.h", "security/base64.h",
                "security/scram_keys.h", "security/scram_message.h"],
     "node": ["base", "broker", "controller", "health", "inspect", "node", "proto/kafka/records", "raft", "security",
              "storage"],
@@ -55,6 +56,7 @@ WITHOUT_CYCLES = ["broker", "node"]
 # Files that may include more than its layer.
 EXCEPTIONS = {
     "health/image_snapshot.cc": ["controller/metadata/broker_flags.h", "controller/metadata/image.h"],
+    "health/node_health_codec.cc": ["proto/console.pb.h"],
     "controller/metadata/codec.cc": ["proto/metadata.pb.h"],
     "controller/metadata/command_codec.cc": ["proto/command.pb.h"],
     "storage/tier/index_codec.cc": ["proto/tier.pb.h"],
@@ -76,7 +78,7 @@ LIBRARIES = {
                                        "node/replication/frame_codec.cc", "node/replication/share_codec.cc",
                                        "node/console/report_codec.cc", "storage/tier/index_codec.cc",
                                        "storage/tier/backup_codec.cc", "inspect/formats/protobuf_decoder.cc",
-                                       "node/console/records/scan_codec.cc"],
+                                       "node/console/records/scan_codec.cc", "health/node_health_codec.cc"],
     r"avro(/.*|\.h)": ["inspect/formats"],
     r"yaml-cpp/.*": ["cli/apply", "tests"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],

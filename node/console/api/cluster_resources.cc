@@ -1,31 +1,42 @@
 #include <algorithm>
 
 #include "controller/metadata/broker_flags.h"
+#include "health/causes.h"
 #include "node/console/api/resources.h"
 
 namespace millrace::node {
 namespace {
 
+constexpr const char* kHiddenTopics = "hidden topics";
+
 /// The message of a reason about a topic names that topic.
-Json reasons_json(const health::HealthReasons& reasons, const Viewer& viewer) {
+health::HealthReasons visible_reasons(const health::HealthReasons& reasons, const Viewer& viewer) {
   constexpr std::string_view kTopicPrefix = "topic ";
-  constexpr std::size_t kListedReasonsMax = 100;
-  Json listed = Json::array();
+  health::HealthReasons visible;
   std::set<std::string> hidden_kinds;
   for (const health::HealthReason& reason : reasons) {
     if (reason.subject.starts_with(kTopicPrefix) &&
         !viewer.may_describe_topic(reason.subject.substr(kTopicPrefix.size()))) {
       hidden_kinds.insert(reason.kind);
-    } else if (listed.size() < kListedReasonsMax) {
-      listed.push_back(
-          {{"kind", reason.kind}, {"subject", reason.subject}, {"message", reason.message}});
+    } else {
+      visible.push_back(reason);
     }
   }
   for (const std::string& kind : hidden_kinds) {
-    listed.push_back({{"kind", kind},
-                      {"subject", "hidden topics"},
-                      {"message", "a topic that you may not describe has a fault (" + kind +
-                                      "); a user with Describe on all topics sees which"}});
+    visible.push_back({kind, kHiddenTopics,
+                       "a topic that you may not describe has a fault (" + kind +
+                           "); a user with Describe on all topics sees which"});
+  }
+  return visible;
+}
+
+Json reasons_json(const health::HealthReasons& reasons) {
+  constexpr std::size_t kListedReasonsMax = 100;
+  Json listed = Json::array();
+  for (const health::HealthReason& reason : reasons) {
+    if (listed.size() >= kListedReasonsMax && reason.subject != kHiddenTopics) continue;
+    listed.push_back(
+        {{"kind", reason.kind}, {"subject", reason.subject}, {"message", reason.message}});
   }
   return listed;
 }
@@ -151,10 +162,12 @@ Result<Json> render_cluster(const ApiCall& call) {
   Json nodes = Json::array();
   for (const auto& [id, broker] : call.view.image->brokers())
     nodes.push_back(node_json(call, broker));
+  const health::HealthReasons warnings = visible_reasons(health.warnings, call.viewer);
   return Json{{"cluster_id", call.view.image->full_cluster_id().to_string()},
               {"healthy", healthy_json(call, health)},
-              {"reasons", reasons_json(health.reasons, call.viewer)},
-              {"warnings", reasons_json(health.warnings, call.viewer)},
+              {"reasons", reasons_json(visible_reasons(health.reasons, call.viewer))},
+              {"warnings", reasons_json(warnings)},
+              {"warnings_by_kind", reasons_json(health::merge_by_kind(warnings))},
               {"racks", std::move(racks)},
               {"nodes", std::move(nodes)},
               {"totals", totals_json(call)}};

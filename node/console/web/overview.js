@@ -27,7 +27,7 @@ function verdict(reply) {
     return h('section.verdict.plain', {}, h('div', {}, h('h1', {}, 'The health is not shown'),
       h('p', {}, reply ? sentence(reply.error) : 'Health, nodes and charts need Describe on the cluster. Below are the topics and groups that you may describe.')));
   }
-  const { healthy, reasons, warnings, nodes, totals, missing, cluster_id: id } = reply.data;
+  const { healthy, reasons, warnings_by_kind: warnings, nodes, totals, missing, cluster_id: id } = reply.data;
   const sizes = [counted(nodes.length, 'node'), counted(totals.topics, 'topic'), counted(totals.partitions, 'partition'),
     atLeastUnless(missing.length === 0, counted(totals.groups, 'group'))];
   const [tone, sign, title] = VERDICTS.get(healthy);

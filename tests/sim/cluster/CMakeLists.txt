@@ -44,13 +44,14 @@ millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
 # The same with the bugs of broker/planted.h, controller/planted.h and storage/planted.h. Objects, so that the linker
 # takes nothing from the storage library that the simulator's helpers bring along.
 file(GLOB_RECURSE planted CONFIGURE_DEPENDS
-  ${CMAKE_SOURCE_DIR}/broker/*.cc ${CMAKE_SOURCE_DIR}/controller/*.cc ${CMAKE_SOURCE_DIR}/storage/*.cc)
+  ${CMAKE_SOURCE_DIR}/broker/*.cc ${CMAKE_SOURCE_DIR}/controller/*.cc ${CMAKE_SOURCE_DIR}/storage/*.cc
+  ${CMAKE_SOURCE_DIR}/health/node_health_codec.cc)
 list(FILTER planted EXCLUDE REGEX "^${CMAKE_SOURCE_DIR}/storage/kv/")
 add_library(millrace_planted_brokers OBJECT EXCLUDE_FROM_ALL ${planted} planted/planted_bugs.cc)
 target_compile_definitions(millrace_planted_brokers PUBLIC MILLRACE_PLANTED_BUGS)
 target_link_libraries(millrace_planted_brokers
   PUBLIC millrace_storage millrace_kafka millrace_security millrace_metadata_proto absl::flat_hash_map absl::inlined_vector
-    millrace::re2)
+    millrace_console_proto millrace::re2)
 millrace_unity(millrace_planted_brokers)
 add_executable(sim_cluster_planted EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(sim_cluster_planted PRIVATE millrace_planted_brokers millrace_scripted_source millrace_sim CLI11::CLI11)

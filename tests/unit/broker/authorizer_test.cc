@@ -29,6 +29,7 @@
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/describe_log_dirs.h"
 #include "proto/kafka/messages/describe_mirrors.h"
+#include "proto/kafka/messages/describe_node_health.h"
 #include "proto/kafka/messages/describe_producers.h"
 #include "proto/kafka/messages/describe_quorum.h"
 #include "proto/kafka/messages/describe_share_group_offsets.h"
@@ -753,6 +754,9 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kManageBackups,
      {about_cluster(kDescribe),
       deny_altering_the_cluster<kafka::ManageBackupsRequest, kafka::ManageBackupsResponse>}},
+    {ApiKey::kDescribeNodeHealth,
+     {about_cluster(kDescribe), deny_altering_the_cluster<kafka::DescribeNodeHealthRequest,
+                                                          kafka::DescribeNodeHealthResponse>}},
 };
 
 /// Whatever a request could change.

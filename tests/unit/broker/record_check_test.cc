@@ -154,7 +154,7 @@ TEST_CASE("compression.type: below millrace.version 5 the topic is only listed")
       {}, {.settings = {{"compression.type", "zstd"}}, .older_version = is_raised ? 5 : 4});
   topic.produce({});
   REQUIRE(topic.stored_codec() == (is_raised ? Compression::kZstd : Compression::kNone));
-  REQUIRE(topic.broker.shard(0).node_status().topics_to_recompress.empty() == is_raised);
+  REQUIRE(topic.broker.shard(0).node_condition().topics_to_recompress.empty() == is_raised);
   REQUIRE(sim::fetch(topic.broker, {}, 9).error_code ==
           (is_raised ? KafkaError::kUnsupportedCompressionType : KafkaError::kNone));
 }

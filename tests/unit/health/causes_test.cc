@@ -35,6 +35,21 @@ TEST_CASE("health: a node that is down is one line, with the affected partitions
           "and /readyz");
 }
 
+TEST_CASE("health: the warnings of one kind are one line") {
+  HealthReasons warnings{of_node(1, "certificate"), of_node(2, "demoted"),
+                         of_node(1, "certificate"), of_node(3, "certificate"),
+                         of_node(3, "certificate")};
+  for (int i = 0; i < 1'000; ++i)
+    warnings.push_back(of_topic(std::to_string(i), "not_backed_up", 0, {}));
+  const HealthReasons lines = merge_by_kind(warnings);
+  REQUIRE(lines.size() == 3);
+  REQUIRE(lines[0].message == "certificate and what to do (3 more of this kind: node 1, node 3)");
+  REQUIRE(lines[1] == warnings[1]);
+  REQUIRE(lines[2].message ==
+          "not_backed_up of 0 (999 more of this kind: topic 1, topic 2, topic 3, topic 4, topic 5, "
+          "and others)");
+}
+
 TEST_CASE("health: other reasons are kept, and topics with the same fault are counted") {
   const HealthReasons reasons{
       {"no_quorum_leader", "quorum", "start voters"},

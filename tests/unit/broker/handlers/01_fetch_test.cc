@@ -536,7 +536,7 @@ TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins")
   add_replicas(broker, NodeId(1));
   identify_as(broker, software, address);
   REQUIRE(fetch_in(broker, id, rack).preferred_read_replica == NodeId(replica));
-  REQUIRE(broker.shard(0).node_status().unknown_racks == std::vector<std::string>{"az-7"});
+  REQUIRE(broker.shard(0).node_condition().unknown_racks == std::vector<std::string>{"az-7"});
 }
 
 TEST_CASE("fetch: a follower leaves range errors to the leader if client.rack has not chosen it") {

@@ -26,6 +26,12 @@ FakeCluster well(int nodes) {
   return cluster;
 }
 
+/// Runs the test twice: for nodes with a report, and for those of Apache Kafka and 0.4.0.
+FakeCluster with_and_without_reports(FakeCluster cluster) {
+  if (GENERATE(false, true)) cluster.max_version[ApiKey::kDescribeNodeHealth] = -1;
+  return cluster;
+}
+
 struct Ran {
   CliResult result;
   std::vector<std::string> requests;
@@ -284,7 +290,7 @@ TEST_CASE("a healthy cluster, and one of Kafka before 4.0") {
 }
 
 TEST_CASE("a full disk makes a cluster unhealthy") {
-  auto cluster = well(1);
+  auto cluster = with_and_without_reports(well(1));
   cluster.topics.clear();
   REQUIRE(run_against(cluster, "cluster health").result.exit_code == 0);
   cluster.is_disk_full = true;
@@ -294,13 +300,14 @@ TEST_CASE("a full disk makes a cluster unhealthy") {
 }
 
 TEST_CASE("a certificate that expires soon is a warning, and one that expired forbids a stop") {
-  auto cluster = well(3);
+  auto cluster = with_and_without_reports(well(3));
   cluster.certificate_problem = "its certificate expires";
   cluster.certificate_state = 1;
   const auto soon = run_against(cluster, "cluster health -o json").result;
   REQUIRE(soon.exit_code == 0);
   REQUIRE(contains(soon.out, "\"message\": \"node 2: its certificate expires\""));
-  REQUIRE(contains(soon.err, "node 2: its certificate expires"));
+  REQUIRE(
+      contains(soon.err, "node 1: its certificate expires (2 more of this kind: node 2, node 3)"));
   REQUIRE(run_against(cluster, "node can-stop 1").result.exit_code == 0);
   cluster.certificate_state = 3;
   const auto expired = run_against(cluster, "cluster health -o json").result;
@@ -323,13 +330,21 @@ TEST_CASE("without a leader of the quorum no rack can be lost") {
 }
 
 TEST_CASE("a partition that has its leader, and a log that the leader cannot use") {
-  auto cluster = well(3);
+  auto cluster = with_and_without_reports(well(3));
   add_topic(cluster, "sound", 2, {1});
   add_topic(cluster, "broken", 2, {1});
   cluster.offline = {"broken"};
   const auto ran = run_against(cluster, "cluster health -o name");
   REQUIRE(ran.result.exit_code == 1);
   REQUIRE(ran.result.out == "topic broken\n");
+}
+
+TEST_CASE("a leader whose report cannot be read is not taken for healthy") {
+  auto cluster = well(3);
+  cluster.raw_report = "\xff";
+  const auto ran = run_against(cluster, "cluster health").result;
+  REQUIRE(ran.exit_code == 1);
+  REQUIRE(contains(ran.out, "its report cannot be parsed"));
 }
 
 TEST_CASE("waiting for health ends with it, and with the time") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "health/node_health_codec.h"
 #include "proto/kafka/messages/all.h"
 #include "security/base64.h"
 #include "security/scram_keys.h"
@@ -252,6 +253,24 @@ struct Answers {
     return response;
   }
 
+  [[nodiscard]] kafka::DescribeNodeHealthResponse operator()(
+      const kafka::DescribeNodeHealthRequest& request) const {
+    health::NodeHealth report{
+        {cluster.is_disk_full, static_cast<health::CertificateCondition>(cluster.certificate_state),
+         cluster.certificate_problem},
+        {}};
+    for (const auto& topic : cluster.topics) {
+      if (!request.with_replicas || !cluster.offline.contains(topic.name.value_or(""))) continue;
+      for (const auto& partition : topic.partitions)
+        report.faulty_replicas.push_back(
+            {.id = {topic.topic_id, partition.partition_index}, .is_offline = true});
+    }
+    kafka::DescribeNodeHealthResponse response;
+    response.error_message.reset();
+    response.report = token_of(cluster.raw_report.value_or(health::encode_node_health(report)));
+    return response;
+  }
+
   [[nodiscard]] kafka::SaslHandshakeResponse operator()(
       const kafka::SaslHandshakeRequest& request) const {
     kafka::SaslHandshakeResponse response;
@@ -477,6 +496,8 @@ std::optional<BytesChain> fake_answer(FakeCluster& cluster, int port,
       return reply<kafka::IncrementalAlterConfigsRequest>(answers, start, reader, seen);
     case ApiKey::kDescribeConfigs:
       return reply<kafka::DescribeConfigsRequest>(answers, start, reader, seen);
+    case ApiKey::kDescribeNodeHealth:
+      return reply<kafka::DescribeNodeHealthRequest>(answers, start, reader, seen);
     case ApiKey::kDescribeLogDirs:
       return reply<kafka::DescribeLogDirsRequest>(answers, start, reader, seen);
     case ApiKey::kDescribeCluster:

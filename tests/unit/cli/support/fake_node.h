@@ -76,6 +76,7 @@ struct FakeCluster {
   /// Of every node, as DescribeLogDirs tells it.
   std::int8_t certificate_state = 0;
   std::string certificate_problem;
+  std::optional<std::string> raw_report;  // in place of that of DescribeNodeHealth
 
   /// Users, with the iterations of each mechanism by its number.
   std::map<std::string, std::map<std::int8_t, std::int32_t>> users;

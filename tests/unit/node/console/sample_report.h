@@ -18,9 +18,15 @@ inline NodeReport sample_report() {
       true,
       ReplicaReport::LateTransaction{ProducerId(6), Offset(7), TimestampMs(8)}};
   const HistoryPoint point{TimestampMs(10'000), 1, 2, 3, 4, 5, 6, 7, 0.5};
-  return {{"0.4.0",
+  const health::NodeCondition condition{
+      true,        health::CertificateCondition::kFilesBad,
+      "expired",   true,
+      "slow",      {{NodeId(2), true, 3, true}},
+      "1 replica", {"t"},
+      {"az-7"},    {{"a_warning", "first", true}, {"a_fault", "second", false}}};
+  return {{{condition, {replica}},
+           "0.4.0",
            TimestampMs(1),
-           {true, health::CertificateCondition::kFilesBad, "expired", true, "slow"},
            2,
            3,
            4,
@@ -31,8 +37,7 @@ inline NodeReport sample_report() {
            11.5,
            12,
            13,
-           {{NodeId(2), 14, 0}, {NodeId(3)}},
-           {replica}},
+           {{NodeId(2), 14, 0}, {NodeId(3)}}},
           {{topic, 1, 2, 3, 4, {5, 6, 7}}},
           {replica},
           {{"g\xff", "Stable", 1, {{topic, false, 2, 3, 4}, {topic}}}, {"h", "Empty"}},

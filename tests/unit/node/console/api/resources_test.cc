@@ -37,8 +37,9 @@ std::set<std::string> reason_kinds(const Json& cluster) {
 TEST_CASE("console API: the health has what the nodes report, and follows changes at once") {
   ResourceFixture f;
   REQUIRE(reason_kinds(f.get(render_cluster)) ==
-          std::set<std::string>{"certificate", "damaged_waiting", "disk_full", "disk_slow",
-                                "late_transaction", "log_offline", "node_unreachable"});
+          std::set<std::string>{"a_fault", "certificate", "damaged_waiting", "disk_full",
+                                "disk_slow", "late_transaction", "link_broken", "log_offline",
+                                "metadata_differs", "node_unreachable"});
   for (auto& [node, collected] : f.reports) collected = {std::make_shared<const NodeReport>()};
   REQUIRE(f.get(render_cluster)["healthy"] == true);
   f.reports[NodeId(3)] = {nullptr, "it runs an older release"};
@@ -73,7 +74,8 @@ TEST_CASE("console API: the faults of a survey and the listed reasons are bounde
                   std::vector(kFaultyReplicasMax, sample_report().replicas.front())});
   REQUIRE(survey.faulty.size() == kFaultyReplicasMax);
   ResourceFixture f;
-  NodeReport report{.summary = {.faulty_replicas = survey.faulty}, .topics = survey.topics};
+  NodeReport report{.topics = survey.topics};
+  report.summary.condition.findings.assign(101, {"a_fault", "one of many", false});
   f.reports[NodeId(2)] = {std::make_shared<const NodeReport>(std::move(report))};
   REQUIRE(f.get(render_cluster)["reasons"].size() == 100);
   const Json topic = f.get(render_topics)["items"][0];

@@ -81,7 +81,8 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
                                      {10'002, "DescribeMirrors", 0, 0, 0},
                                      {10'003, "DescribeClientUsage", 0, 0, 0},
                                      {10'004, "DescribeZoneTraffic", 0, 0, 0},
-                                     {10'005, "ManageBackups", 0, 0, 0}};
+                                     {10'005, "ManageBackups", 0, 0, 0},
+                                     {10'006, "DescribeNodeHealth", 0, 0, 0}};
   REQUIRE(all_apis().size() == expected.size());
   for (std::size_t i = 0; i < expected.size(); ++i) {
     const ApiInfo& api = all_apis()[i];
@@ -97,7 +98,7 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
 TEST_CASE("look-up by key") {
   REQUIRE(api_info(ApiKey::kFetch).name == "Fetch");
   REQUIRE(api_info(std::int16_t{75})->name == "DescribeTopicPartitions");
-  for (const std::int16_t key : {-1, 4, 7, 83, 9'999, 10'006, 32'767})
+  for (const std::int16_t key : {-1, 4, 7, 83, 9'999, 11'000, 32'767})
     REQUIRE(api_info(key) == nullptr);
 }
 

@@ -1,0 +1,49 @@
+#include "broker/node_health.h"
+
+#include "broker/replica_throttles.h"
+#include "controller/metadata/version_feature.h"
+
+namespace millrace::broker {
+namespace {
+
+std::vector<std::string> topics_to_recompress(const MetadataView& metadata) {
+  std::vector<std::string> names;
+  if (metadata.image().version_level() >= controller::kCompressionVersion) return names;
+  for (const controller::Topic* topic : metadata.image().topics()) {
+    if (target_codec_of(metadata.settings(), *topic)) names.push_back(topic->name);
+  }
+  return names;
+}
+
+}  // namespace
+
+health::NodeCondition node_condition_of(const ShardConfig& config, const MetadataView& metadata) {
+  health::NodeCondition condition;
+  if (config.add_condition) config.add_condition(condition);
+  const DiskSlowness& disk = metadata.disk();
+  condition.slow_disk = disk.hang.empty() ? disk.reason : disk.hang;
+  condition.has_authorizer = config.authorizer != nullptr;
+  if (config.links) condition.links = config.links();
+  condition.throttles = describe_throttles(
+      ReplicaThrottles::find_all(metadata.image(), *config.settings), config.node_id);
+  condition.topics_to_recompress = topics_to_recompress(metadata);
+  condition.unknown_racks = metadata.racks().unknown();
+  return condition;
+}
+
+bool is_faulty(const PartitionStats& stats) {
+  return stats.is_offline || !stats.scrub.damage.empty() ||
+         (stats.is_leader && stats.has_late_transaction);
+}
+
+health::ReplicaReport replica_report_of(const PartitionStats& stats) {
+  health::ReplicaReport report{
+      stats.id,    stats.log_start,  stats.log_end,      stats.high_watermark,
+      stats.bytes, stats.is_offline, stats.scrub.damage, stats.scrub.waits_for_repair};
+  if (const auto& open = stats.oldest_transaction;
+      open && stats.is_leader && stats.has_late_transaction)
+    report.late_transaction = {open->producer, open->first_offset, open->since};
+  return report;
+}
+
+}  // namespace millrace::broker

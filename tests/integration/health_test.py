@@ -1,0 +1,52 @@
+#!/usr/bin/python3
+"""`millrace cluster health` and the console say the same under each kind of fault.
+
+The tests of full, slow and corrupt disks, certificates, links and late transactions compare the two as well.
+"""
+
+import unittest
+
+from harness import health
+from harness.quorum_cluster import QuorumCluster
+
+
+class HealthTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = QuorumCluster(self, 3)
+        self.node = self.cluster.node(1)
+
+    def start(self):
+        self.cluster.start()
+        self.node.create_topic("orders", 3)
+        self.node.millrace("cluster", "health", "--wait", "60s")
+
+    def test_nodes_that_are_down(self):
+        self.start()
+        self.assertEqual(health.wait_for_agreement(self.node)["reasons"], [])
+        self.cluster.create_on("single", [3])
+        self.cluster.lead(2)
+        self.cluster.node(3).kill()
+        health.wait_for_agreement(self.node, "voter_missing", "broker_fenced", "no_leader", "no_margin")
+        self.cluster.node(2).kill()
+        result = health.wait_for_agreement(self.node, "no_quorum_leader", "node_unreachable")
+        self.assertIn(("writes_refused", "quorum"), health.entries_of(result["reasons"]))
+
+    def test_warnings_of_one_kind_are_one_line_for_people(self):
+        self.start()
+        self.node.millrace("node", "demote", "2", "3")
+        self.node.millrace("node", "cordon", "3")
+        self.node.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x")
+        result = health.wait_for_agreement(self.node, "demoted", "cordoned", "unknown_rack")
+        self.assertCountEqual(health.entries_of(result["warnings"]),
+                              [("demoted", "node 2"), ("demoted", "node 3"), ("cordoned", "node 3"), ("unknown_rack", "rack az-x")])
+        lines = [each["message"] for each in health.of_console(self.node)["warnings_by_kind"]]
+        self.assertEqual(len(lines), 3)
+        self.assertRegex(lines[0], r"^node 2 is demoted.*\(1 more of this kind: node 3\)$")
+        notes = self.node.millrace("cluster", "health").stderr
+        self.assertEqual([line for line in lines if line not in notes], [])
+        self.assertEqual(notes.count("is demoted"), 1)
+        self.assertEqual(self.node.millrace("cluster", "health", "-o", "wide").stderr.count("is demoted"), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
