@@ -15,6 +15,16 @@ std::vector<std::string> topics_to_recompress(const MetadataView& metadata) {
   return names;
 }
 
+/// A hung disk also ends the lease, but is reported as what it is.
+void add_expired_lease(const MetadataView& metadata, health::NodeCondition& to) {
+  if (!metadata.lease().is_expired || !metadata.disk().hang.empty()) return;
+  to.findings.push_back(
+      {"lease_expired",
+       "its lease has expired, so it rejects records for partitions that may have "
+       "another leader by now; check its network to the quorum's leader",
+       /*is_warning=*/false});
+}
+
 }  // namespace
 
 health::NodeCondition node_condition_of(const ShardConfig& config, const MetadataView& metadata) {
@@ -28,6 +38,7 @@ health::NodeCondition node_condition_of(const ShardConfig& config, const Metadat
       ReplicaThrottles::find_all(metadata.image(), *config.settings), config.node_id);
   condition.topics_to_recompress = topics_to_recompress(metadata);
   condition.unknown_racks = metadata.racks().unknown();
+  add_expired_lease(metadata, condition);
   return condition;
 }
 

@@ -110,10 +110,13 @@ HealthReasons merge_by_cause(const HealthReasons& reasons) {
     if (find_phrase(kNodeDownPhrases, reason.kind) != nullptr)
       down[*reason.nodes.begin()].own.push_back(reason);
   }
+  const bool lacks_quorum =
+      std::ranges::count(reasons, "no_quorum_leader", &HealthReason::kind) > 0;
   HealthReasons causes;
   std::map<std::string, HealthReasons> others;
   for (const auto& reason : reasons) {
     if (find_phrase(kNodeDownPhrases, reason.kind) != nullptr) continue;
+    if (lacks_quorum && reason.kind == "lease_expired") continue;  // only a consequence
     if (reason.kind == "writes_refused" && reason.subject == "quorum") {
       causes.insert(causes.begin(), reason);  // what clients notice
       continue;

@@ -28,8 +28,9 @@ class HealthTest(unittest.TestCase):
         self.cluster.node(3).kill()
         health.wait_for_agreement(self.node, "voter_missing", "broker_fenced", "no_leader", "no_margin")
         self.cluster.node(2).kill()
-        result = health.wait_for_agreement(self.node, "no_quorum_leader", "node_unreachable")
+        result = health.wait_for_agreement(self.node, "no_quorum_leader", "node_unreachable", "lease_expired")
         self.assertIn(("writes_refused", "quorum"), health.entries_of(result["reasons"]))
+        self.assertNotIn("lease_expired", dict(health.causes_of_command(self.node)))
 
     def test_warnings_of_one_kind_are_one_line_for_people(self):
         self.start()

@@ -106,6 +106,7 @@ class ZonesTest(ZonesUnderLoad):
             self.assertIn("lease has expired", self.cluster.node(1).readyz()[1])
             harness.wait_until(lambda: {each["subject"] for each in self.health()["reasons"] if each["kind"] == "link_broken"} == {"node 1", "node 4"},
                                lambda: f"health to name the broken links: {self.health()}")
+            self.assertIn(("lease_expired", "node 1"), health.entries_of(self.health()["reasons"]))
             self.assertNotIn("no_quorum_leader", [each["kind"] for each in self.health(self.cluster.node(4))["reasons"]])
         self.assertEqual([made - began for made in self.lost() if made > began + LEASE_SECONDS], [])
         with zone_network.cut(zone_network.between([zone_network.address_of(5)], [zone_network.address_of(6)])):
