@@ -1,5 +1,7 @@
 #include "broker/node_health.h"
 
+#include <algorithm>
+
 #include "broker/replica_throttles.h"
 #include "controller/metadata/version_feature.h"
 
@@ -25,6 +27,24 @@ void add_expired_lease(const MetadataView& metadata, health::NodeCondition& to) 
        /*is_warning=*/false});
 }
 
+void add_missing_bucket(const ShardConfig& config, const MetadataView& metadata,
+                        health::NodeCondition& to) {
+  if (config.tier) return;
+  const auto is_tiered_here = [&](const controller::Topic* topic) {
+    return metadata.settings().topic_bool(topic->configs, controller::kRemoteStorageEnable) &&
+           std::any_of(topic->partitions.begin(), topic->partitions.end(),
+                       [&](const auto& partition) {
+                         return std::ranges::count(partition.replicas, config.node_id) > 0;
+                       });
+  };
+  if (std::ranges::none_of(metadata.image().topics(), is_tiered_here)) return;
+  to.findings.push_back({"no_bucket",
+                         "it has replicas of tiered topics but no bucket, so it neither uploads "
+                         "their records nor reads uploaded ones; "
+                         "set remote.log.storage.system.enable and millrace.s3.url as on the other "
+                         "nodes, and restart it"});
+}
+
 }  // namespace
 
 health::NodeCondition node_condition_of(const ShardConfig& config, const MetadataView& metadata) {
@@ -39,6 +59,7 @@ health::NodeCondition node_condition_of(const ShardConfig& config, const Metadat
   condition.topics_to_recompress = topics_to_recompress(metadata);
   condition.unknown_racks = metadata.racks().unknown();
   add_expired_lease(metadata, condition);
+  add_missing_bucket(config, metadata, condition);
   return condition;
 }
 

@@ -6,7 +6,7 @@ The tests of full, slow and corrupt disks, certificates, links and late transact
 
 import unittest
 
-from harness import health
+from harness import health, tiers
 from harness.quorum_cluster import QuorumCluster
 
 
@@ -47,6 +47,20 @@ class HealthTest(unittest.TestCase):
         self.assertEqual([line for line in lines if line not in notes], [])
         self.assertEqual(notes.count("is demoted"), 1)
         self.assertEqual(self.node.millrace("cluster", "health", "-o", "wide").stderr.count("is demoted"), 2)
+
+    def test_a_node_without_a_bucket(self):
+        tiers.add_bucket(self, self.cluster.nodes[:2])
+        self.start()
+        self.cluster.lead(1)
+        self.cluster.create_on("elsewhere", [1, 2], {"remote.storage.enable": "true"})
+        self.assertNotIn("no_bucket", dict(health.entries_of(health.of_command(self.node)["warnings"])))
+        self.node.create_topic("tiered", 1, **tiers.TOPIC)
+        self.assertEqual(self.warned_nodes("no_bucket"), ["node 3"])
+
+    def warned_nodes(self, kind):
+        result = health.wait_for_agreement(self.node, kind)
+        self.node.millrace("cluster", "health")  # exits with 0
+        return [each["subject"] for each in result["warnings"] if each["kind"] == kind]
 
 
 if __name__ == "__main__":
