@@ -39,6 +39,11 @@ void S3Client::submit(storage::ObjectRequest request, Callback done) {
   transfers_.wake();
 }
 
+std::optional<std::string> S3Client::describe_failure() const {
+  const MutexLock lock(mutex_);
+  return failures_.describe(clock_.now());
+}
+
 Status S3Client::try_enqueue(PendingObjectRequest& pending) {
   RETURN_IF_ERROR(check_s3_request(options_.location, pending.request));
   const MutexLock lock(mutex_);
@@ -109,6 +114,10 @@ void S3Client::on_response(S3Schedule::Id id, Result<web::UrlResponse> response)
 }
 
 void S3Client::on_outcome(S3Schedule::Id id, S3Outcome outcome) {
+  {
+    const MutexLock lock(mutex_);
+    failures_.on_attempt(pending_.at(id).request.operation, outcome, clock_.now());
+  }
   if (outcome || outcome.error().retry == S3Retry::kNever) {
     schedule_.complete(id);
     return outcome ? finish(id, *std::move(outcome)) : finish(id, fail(outcome.error().error));

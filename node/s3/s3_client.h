@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "node/aws/credential_cache.h"
+#include "node/s3/bucket_failures.h"
 #include "node/s3/s3_response.h"
 #include "node/s3/s3_schedule.h"
 #include "security/web/transfer_pool.h"
@@ -40,6 +41,8 @@ class S3Client {
   /// kCorrupt if it has an unexpected size, kUnsupported if it is archived, kInvalidConfig,
   /// kPermission, and kTimedOut with the cause of the last failed attempt.
   void submit(storage::ObjectRequest request, Callback done);
+  /// Any thread. See BucketFailures::describe().
+  [[nodiscard]] std::optional<std::string> describe_failure() const;
 
  private:
   struct PendingObjectRequest {
@@ -63,7 +66,8 @@ class S3Client {
   const Options options_;
   CredentialCache& credentials_;
   const Clock& clock_;
-  Mutex mutex_;
+  mutable Mutex mutex_;
+  BucketFailures failures_ ABSL_GUARDED_BY(mutex_);
   std::vector<PendingObjectRequest> submitted_ ABSL_GUARDED_BY(mutex_);
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::atomic<std::size_t> unfinished_ = 0;

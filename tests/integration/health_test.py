@@ -6,7 +6,8 @@ The tests of full, slow and corrupt disks, certificates, links and late transact
 
 import unittest
 
-from harness import health, tiers
+import harness
+from harness import health, s3_server, tiers
 from harness.quorum_cluster import QuorumCluster
 
 
@@ -56,6 +57,18 @@ class HealthTest(unittest.TestCase):
         self.assertNotIn("no_bucket", dict(health.entries_of(health.of_command(self.node)["warnings"])))
         self.node.create_topic("tiered", 1, **tiers.TOPIC)
         self.assertEqual(self.warned_nodes("no_bucket"), ["node 3"])
+
+    def test_a_bucket_that_fails(self):
+        server = tiers.add_bucket(self, self.cluster.nodes)
+        self.start()
+        self.node.millrace("config", "set", "millrace.tier.upload.interval.ms=1000")
+        self.cluster.create_on("tiered", [2], {"remote.storage.enable": "true"})
+        self.node.millrace("backup", "now")
+        server.lasting_fault = s3_server.outage
+        self.node.millrace("produce", "tiered", stdin="during the outage\n")
+        self.assertIn("node 2", self.warned_nodes("bucket_failing"))
+        server.lasting_fault = None
+        harness.wait_until(lambda: "bucket_failing" not in str(health.of_command(self.node)), "the warning to end", 60, pause=0.3)
 
     def warned_nodes(self, kind):
         result = health.wait_for_agreement(self.node, kind)
