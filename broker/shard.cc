@@ -150,7 +150,9 @@ class Shard::Impl {
   }
 
   [[nodiscard]] health::NodeCondition node_condition() const {
-    return node_condition_of(context_.config, context_.metadata);
+    health::NodeCondition condition = node_condition_of(context_.config, context_.metadata);
+    tiers_.add_findings(condition);
+    return condition;
   }
 
   std::string describe() {

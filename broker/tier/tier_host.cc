@@ -1,6 +1,7 @@
 #include "broker/tier/tier_host.h"
 
 #include "broker/tier/tier_restart.h"
+#include "health/node_health.h"
 
 namespace millrace::broker {
 
@@ -191,6 +192,16 @@ void TierHost::maybe_commit() {
 void TierHost::add_counters(ShardCounters& counters) const {
   counters.remote_copies = context_.io.copies();
   counters.remote_fetches = context_.io.fetches();
+}
+
+/// The S3 client reports the other errors of the StoreCheck.
+void TierHost::add_findings(health::NodeCondition& condition) const {
+  const std::optional<Error>& error = context_.store_error;
+  if (!error || (error->code != ErrorCode::kNotFound && error->code != ErrorCode::kCorrupt)) return;
+  condition.findings.push_back(
+      {"wrong_bucket",
+       "its bucket lacks this cluster's objects, so it keeps all records on disk; "
+       "set millrace.s3.url as on the other nodes, and restart it"});
 }
 
 /// The first shard reports the budgets that all share.

@@ -27,6 +27,7 @@ class TierHost {
   void close();
 
   void add_counters(ShardCounters& counters) const;
+  void add_findings(health::NodeCondition& condition) const;
   [[nodiscard]] ShardMemory::Use memory() const;
 
  private:

@@ -49,13 +49,15 @@ class HealthTest(unittest.TestCase):
         self.assertEqual(notes.count("is demoted"), 1)
         self.assertEqual(self.node.millrace("cluster", "health", "-o", "wide").stderr.count("is demoted"), 2)
 
-    def test_a_node_without_a_bucket(self):
+    def test_nodes_without_the_bucket(self):
         tiers.add_bucket(self, self.cluster.nodes[:2])
+        self.cluster.node(2).settings["millrace.s3.url"] += "-other"
         self.start()
         self.cluster.lead(1)
-        self.cluster.create_on("elsewhere", [1, 2], {"remote.storage.enable": "true"})
-        self.assertNotIn("no_bucket", dict(health.entries_of(health.of_command(self.node)["warnings"])))
-        self.node.create_topic("tiered", 1, **tiers.TOPIC)
+        self.cluster.create_on("first", [1], {"remote.storage.enable": "true"})
+        self.assertEqual(self.warned_nodes("wrong_bucket"), ["node 2"])
+        self.assertNotIn("no_bucket", str(health.of_command(self.node)))
+        self.node.create_topic("everywhere", 1, **tiers.TOPIC)
         self.assertEqual(self.warned_nodes("no_bucket"), ["node 3"])
 
     def test_a_bucket_that_fails(self):
