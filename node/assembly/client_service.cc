@@ -65,7 +65,8 @@ void log_altered(const SettingMap& before, const SettingMap& after, const char* 
   }
 }
 
-/// Reports the worst of the certificate for other nodes and those for clients.
+/// Reports the certificate for other nodes and those for clients. The worst one has fields of its
+/// own, which released commands read too.
 void add_certificates(const ClusterMember& member,
                       const std::vector<std::shared_ptr<ListenerTls>>& listeners, TimestampMs now,
                       health::NodeCondition& to) {
@@ -77,6 +78,11 @@ void add_certificates(const ClusterMember& member,
   if (worst == samples.end()) return;
   to.certificate = static_cast<health::CertificateCondition>(worst->state);
   to.certificate_problem = worst->problem;
+  for (const CertificateSample& other : samples) {
+    if (&other != &*worst && other.state != CertificateState::kGood)
+      to.findings.push_back(
+          {"certificate", other.problem, other.state == CertificateState::kExpiresSoon});
+  }
 }
 
 broker::SaslConfig with_secret(broker::SaslConfig sasl) {

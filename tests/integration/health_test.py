@@ -4,11 +4,14 @@
 The tests of full, slow and corrupt disks, certificates, links and late transactions compare the two as well.
 """
 
+import re
+import tempfile
 import unittest
 
 import harness
 from harness import health, s3_server, tiers
 from harness.quorum_cluster import QuorumCluster
+from harness.tls_files import Authority
 
 
 class HealthTest(unittest.TestCase):
@@ -36,7 +39,7 @@ class HealthTest(unittest.TestCase):
     def test_warnings_of_one_kind_are_one_line_for_people(self):
         self.start()
         self.node.millrace("node", "demote", "2", "3")
-        self.node.millrace("node", "cordon", "3")
+        self.node.millrace("config", "set", "cordoned.log.dirs=*", "--node", "3")
         self.node.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x")
         result = health.wait_for_agreement(self.node, "demoted", "cordoned", "unknown_rack")
         self.assertCountEqual(health.entries_of(result["warnings"]),
@@ -76,6 +79,22 @@ class HealthTest(unittest.TestCase):
         result = health.wait_for_agreement(self.node, kind)
         self.node.millrace("cluster", "health")  # exits with 0
         return [each["subject"] for each in result["warnings"] if each["kind"] == kind]
+
+
+class CertificatesTest(unittest.TestCase):
+    def test_every_expiring_certificate_is_named(self):
+        node = harness.Node(self.enterContext(tempfile.TemporaryDirectory()))
+        authority = Authority(node.directory / "authority")
+        lifetimes = {"FIRST": 600, "GOOD": 86400, "SECOND": 600}
+        node.settings["listener.security.protocol.map"] = ",".join(f"{name}:SSL" for name in lifetimes)
+        for (name, seconds), port in zip(lifetimes.items(), harness.free_ports(3)):
+            node.settings["listeners"] += f",{name}://127.0.0.1:{port}"
+            node.settings[f"listener.name.{name.lower()}.ssl.keystore.location"] = str(authority.issue(name, seconds))
+        node.start()
+        self.addCleanup(node.kill)
+        result = health.wait_for_agreement(node, "certificate")
+        self.assertTrue(result["healthy"])
+        self.assertCountEqual([re.search(r"listener (\w+) expires", each["message"])[1] for each in result["warnings"]], ["FIRST", "SECOND"])
 
 
 if __name__ == "__main__":
