@@ -218,14 +218,18 @@ std::set<Offset> ShareScenario::read_dead_letters(const SharedQueue& queue) {
   request.topics.emplace_back().topic = kDeadLetterTopic;
   auto& asked = request.topics[0].partitions.emplace_back();
   asked.partition_max_bytes = 1 << 20;
-  await<kafka::FetchResponse>(
-      "L1: the dead letters cannot be read", 12, request, [&](const auto& response) {
-        const auto& data = response.responses.at(0).partitions.at(0);
-        if (data.error_code != KafkaError::kNone) return false;
-        asked.fetch_offset =
-            broker::visit_batches(*data.records, asked.fetch_offset, add_letters)->end;
-        return asked.fetch_offset == data.high_watermark;
-      });
+  // A tiered topic may take hundreds of fetches, so each has its own time limit.
+  for (bool is_at_end = false; !is_at_end;) {
+    await<kafka::FetchResponse>(
+        "L1: the dead letters cannot be read", 12, request, [&](const auto& response) {
+          const auto& data = response.responses.at(0).partitions.at(0);
+          if (data.error_code != KafkaError::kNone) return false;
+          const Offset from = asked.fetch_offset;
+          asked.fetch_offset = broker::visit_batches(*data.records, from, add_letters)->end;
+          is_at_end = asked.fetch_offset == data.high_watermark;
+          return is_at_end || asked.fetch_offset > from;
+        });
+  }
   return offsets;
 }
 
