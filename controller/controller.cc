@@ -99,6 +99,8 @@ Plan Controller::plan_command(const Command& command, MonotonicTime now) {
   const auto& known = planted(Bug::kPlannedOnCommitted) ? committed_ : active_->speculative;
   const auto context = context_of(*known, settings, now);
   auto planned = std::visit([&](const auto& body) { return plan(context, body); }, command.body);
+  if (auto checked = check_record_versions(planned.records, known->version_level()); !checked)
+    return {{}, {.error = std::move(checked).error()}};
   if (const auto* election = std::get_if<ElectLeaders>(&command.body);
       election != nullptr && election->is_unclean) {
     unclean_elections_ += planned.records.size();

@@ -432,7 +432,7 @@ Result<MetadataRecord> read_known(const Message& from) {
 Result<MetadataRecord> read_subject_record(const pb::Record& from) {
   std::optional<Result<MetadataRecord>> record;
   SubjectRecords::for_each([&]<class Record>() {
-    if (Record::kKind.field.number == from.kind_case()) record = Record::kKind.decode(from);
+    if (Record::kKind.field.value == from.kind_case()) record = Record::kKind.decode(from);
   });
   return record ? *std::move(record) : corrupt("a record without content");
 }
@@ -511,6 +511,22 @@ Result<MetadataTransaction> decode(ByteView bytes, std::uint32_t level) {
   auto& entry = *google::protobuf::Arena::CreateMessage<pb::Entry>(&arena);
   RETURN_IF_ERROR(parse(bytes, entry));
   return read(entry, level);
+}
+
+Status check_record_versions(const MetadataTransaction& records, std::int16_t level) {
+  const auto needed_version = []<class Record>(const Record& record) {
+    return OfSubject<Record> ? version_of(record) : std::int16_t{1};
+  };
+  for (const MetadataRecord& record : records) {
+    const std::int16_t needed = std::visit(needed_version, record);
+    if (needed <= level) continue;
+    return fail(
+        ErrorCode::kUnsupportedVersion,
+        fmt::format("this change needs {0} {1}, the cluster is at {2}; when all nodes run this "
+                    "release, raise it: millrace feature raise {0}",
+                    kVersionFeature, needed, level));
+  }
+  return {};
 }
 
 std::optional<std::int16_t> version_level_set_by(ByteView entry) {

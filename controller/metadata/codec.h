@@ -66,6 +66,10 @@ std::vector<std::uint8_t> encode(const MetadataTransaction& records);
 /// `level` is the millrace.version that the cluster has agreed on: an entry above it cannot be.
 Result<MetadataTransaction> decode(ByteView bytes, std::uint32_t level = kMetadataVersion);
 
+/// Errors: kUnsupportedVersion if a subject's record is newer than `level`, the cluster's
+/// millrace.version. The other nodes would stop at it.
+Status check_record_versions(const MetadataTransaction& records, std::int16_t level);
+
 /// The millrace.version that the entry sets; nothing if it sets none or cannot be decoded. Other
 /// entries cost only a search of their bytes.
 std::optional<std::int16_t> version_level_set_by(ByteView entry);

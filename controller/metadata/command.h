@@ -230,6 +230,7 @@ using CoreCommands = TypeList<CreateTopics, DeleteTopics, CreatePartitions, Alte
                               FormCluster, RegisterBroker, UnfenceBroker, AllocateProducerIds,
                               BrokerHeartbeat, ReportBrokerDeath, UnregisterBroker, UpdateFeatures,
                               AlterPartitions, MovePartitions, ElectLeaders, ReportUnreadable>;
+static_assert(std::variant_size_v<CoreCommands::As<std::variant>> == 16, "add it to a subject");
 
 struct Command {
   decltype(CoreCommands() + SubjectCommands())::As<std::variant> body;

@@ -134,7 +134,7 @@ void fill_body(const Body& body, pb::Request& message) {
 Result<Request> read_subject_command(const pb::Request& message) {
   std::optional<Result<Request>> request;
   SubjectCommands::for_each([&]<class Body>() {
-    if (Body::kKind.field.number == message.body_case())
+    if (Body::kKind.field.value == message.body_case())
       request = request_of<Command>(Body::kKind.decode(message));
   });
   return request ? *std::move(request) : malformed("it has no content");

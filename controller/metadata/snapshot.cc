@@ -9,6 +9,8 @@ namespace {
 template <class Records, class Scope>
 void add_subjects(const Scope& scope, SnapshotRecords& out) {
   Records::for_each([&]<class Record>() {
+    static_assert(IsInScope<Record, MetadataImage> || IsInScope<Record, Topic>,
+                  "no snapshot would have it");
     if constexpr (IsInScope<Record, Scope>) Record::kKind.snapshot(scope, out);
   });
 }

@@ -33,18 +33,16 @@ controller::CommandResult result_of_response(const Result<SharedBytes>& response
   return std::move(*result);
 }
 
-template <class... Bodies>
-bool is_one_of(const controller::Command& command) {
-  return (std::holds_alternative<Bodies>(command.body) || ...);
-}
-
 /// The senders of the other commands are parts of a node, which retry by themselves.
 bool is_admin_command(const controller::Command& command) {
   using namespace controller;
-  return is_one_of<CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs, UnregisterBroker,
-                   UpdateFeatures, MovePartitions, ElectLeaders, CreateAcls, DeleteAcls,
-                   AlterScramCredentials, AlterMirror, AlterQuotas, AlterBackups, RestoreTopics>(
-      command);
+  return std::visit(
+      []<class Body>(const Body& /*body*/) {
+        if constexpr (OfSubject<Body>) return Body::kKind.is_admin_command.value;
+        return OneOf<Body, CreateTopics, DeleteTopics, CreatePartitions, AlterConfigs,
+                     UnregisterBroker, UpdateFeatures, MovePartitions, ElectLeaders>;
+      },
+      command.body);
 }
 
 /// Returns false if it is not safe to send the request again after an unknown outcome.
@@ -53,7 +51,7 @@ bool try_mark_as_retry(controller::Request& request, Offset metadata_end) {
     return std::holds_alternative<controller::DescribeQuorum>(of_quorum->body);
   auto& command = std::get<controller::Command>(request);
   if (command.id) command.id->retry_from = metadata_end;
-  return command.id || is_one_of<controller::AllocateProducerIds>(command);
+  return command.id || std::holds_alternative<controller::AllocateProducerIds>(command.body);
 }
 
 }  // namespace

@@ -123,6 +123,7 @@ constinit const RecordKind<AclRecord> AclRecord::kKind{
 
 constinit const CommandKind<CreateAcls> CreateAcls::kKind{
     .field = command::v1::Request::kCreateAcls,
+    .is_admin_command = true,
     .version = since_version<kSecurityVersion>,
     .encode = fill_create_acls,
     .decode = read_create_acls,
@@ -130,6 +131,7 @@ constinit const CommandKind<CreateAcls> CreateAcls::kKind{
 
 constinit const CommandKind<DeleteAcls> DeleteAcls::kKind{
     .field = command::v1::Request::kDeleteAcls,
+    .is_admin_command = true,
     .version = since_version<kSecurityVersion>,
     .encode = fill_delete_acls,
     .decode = read_delete_acls,

@@ -293,6 +293,7 @@ constinit const RecordKind<BackupRecord> BackupRecord::kKind{
 
 constinit const CommandKind<AlterBackups> AlterBackups::kKind{
     .field = command::v1::Request::kAlterBackups,
+    .is_admin_command = true,
     .version = since_version<kTierVersion>,
     .encode = fill_alter_backups,
     .decode = read_alter_backups,
@@ -300,6 +301,7 @@ constinit const CommandKind<AlterBackups> AlterBackups::kKind{
 
 constinit const CommandKind<ReportOffsetLists> ReportOffsetLists::kKind{
     .field = command::v1::Request::kReportOffsetLists,
+    .is_admin_command = false,
     .version = since_version<kTierVersion>,
     .encode = fill_report_offset_lists,
     .decode = read_report_offset_lists,
@@ -307,6 +309,7 @@ constinit const CommandKind<ReportOffsetLists> ReportOffsetLists::kKind{
 
 constinit const CommandKind<RestoreTopics> RestoreTopics::kKind{
     .field = command::v1::Request::kRestoreTopics,
+    .is_admin_command = true,
     .version = since_version<kTierVersion>,
     .encode = fill_restore_topics,
     .decode = read_restore_topics,

@@ -129,6 +129,7 @@ constinit const RecordKind<ScramRecord> ScramRecord::kKind{
 
 constinit const CommandKind<AlterScramCredentials> AlterScramCredentials::kKind{
     .field = command::v1::Request::kAlterScramCredentials,
+    .is_admin_command = true,
     .version = since_version<kSecurityVersion>,
     .encode = fill_alter_scram_credentials,
     .decode = read_alter_scram_credentials,

@@ -22,16 +22,17 @@ class MetadataImage;
 class SnapshotRecords;
 struct Topic;
 
-/// The number of a field in the `oneof` of a protobuf message.
-struct FieldNumber {
-  constexpr FieldNumber(int field) : number(field) {}
-  int number;
+/// A member that an initializer cannot omit.
+template <class Value>
+struct Required {
+  constexpr Required(Value given) : value(given) {}
+  Value value;
 };
 
 /// `Scope` is what holds the record's items: the image, or each topic.
 template <class Record, class Scope = MetadataImage>
 struct RecordKind {
-  FieldNumber field;  // in `Record` of proto/metadata.proto
+  Required<int> field;  // in `Record` of proto/metadata.proto
   /// The lowest millrace.version that knows everything in the record.
   std::int16_t (&version)(const Record&);
   void (&encode)(const Record&, metadata::v1::Record&);
@@ -47,7 +48,10 @@ struct RecordKind {
 
 template <class Body>
 struct CommandKind {
-  FieldNumber field;  // in `Request` of proto/command.proto
+  Required<int> field;  // in `Request` of proto/command.proto
+  /// Whether a client's request causes it. The RequestRouter retries such a command after an
+  /// election; the parts of a node retry theirs themselves.
+  Required<bool> is_admin_command;
   /// The lowest millrace.version that knows everything in the command.
   std::int16_t (&version)(const Body&);
   void (&encode)(const Body&, command::v1::Request&);

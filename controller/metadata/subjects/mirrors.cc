@@ -280,6 +280,7 @@ constinit const RecordKind<MirroredTopicRecord, Topic> MirroredTopicRecord::kKin
 
 constinit const CommandKind<AlterMirror> AlterMirror::kKind{
     .field = command::v1::Request::kAlterMirror,
+    .is_admin_command = true,
     .version = since_version<kMirrorsVersion>,
     .encode = fill_alter_mirror,
     .decode = read_alter_mirror,
@@ -287,6 +288,7 @@ constinit const CommandKind<AlterMirror> AlterMirror::kKind{
 
 constinit const CommandKind<SyncMirror> SyncMirror::kKind{
     .field = command::v1::Request::kSyncMirror,
+    .is_admin_command = false,
     .version = since_version<kMirrorsVersion>,
     .encode = fill_sync_mirror,
     .decode = read_sync_mirror,
@@ -294,6 +296,7 @@ constinit const CommandKind<SyncMirror> SyncMirror::kKind{
 
 constinit const CommandKind<ReportMirroredPartitions> ReportMirroredPartitions::kKind{
     .field = command::v1::Request::kReportMirroredPartitions,
+    .is_admin_command = false,
     .version = since_version<kMirrorsVersion>,
     .encode = fill_report_mirrored_partitions,
     .decode = read_report_mirrored_partitions,

@@ -135,6 +135,7 @@ constinit const RecordKind<QuotaRecord> QuotaRecord::kKind{
 
 constinit const CommandKind<AlterQuotas> AlterQuotas::kKind{
     .field = command::v1::Request::kAlterQuotas,
+    .is_admin_command = true,
     .version = since_version<kQuotasVersion>,
     .encode = fill_alter_quotas,
     .decode = read_alter_quotas,

@@ -172,6 +172,7 @@ constinit const RecordKind<TierRecord> TierRecord::kKind{
 
 constinit const CommandKind<CommitTiers> CommitTiers::kKind{
     .field = command::v1::Request::kCommitTiers,
+    .is_admin_command = false,
     .version = since_version<kTierVersion>,
     .encode = fill_commit_tiers,
     .decode = read_commit_tiers,

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "controller/metadata/codec.h"
 #include "controller/metadata/command.h"
 #include "tests/support/catch.h"
 
@@ -30,9 +31,15 @@ TEST_CASE("subjects: the kind of a record does not compile without one of its me
   STATIC_REQUIRE_FALSE(AcceptsAnOmission<RecordKind<TierRecord>>);
 }
 
+TEST_CASE("subjects: a record above the cluster's version is refused") {
+  const MetadataTransaction records{QuotaRecord(), TierStoreRecord()};
+  REQUIRE_OK(check_record_versions(records, kTierVersion));
+  REQUIRE_ERROR(check_record_versions(records, kTierVersion - 1), ErrorCode::kUnsupportedVersion);
+}
+
 TEST_CASE("subjects: no two records or commands have the same field") {
   std::set<int> fields;
-  const auto add = [&]<class Value>() { REQUIRE(fields.insert(Value::kKind.field.number).second); };
+  const auto add = [&]<class Value>() { REQUIRE(fields.insert(Value::kKind.field.value).second); };
   SubjectRecords::for_each(add);
   fields.clear();
   SubjectCommands::for_each(add);
