@@ -6,17 +6,20 @@ import re
 from collections.abc import Iterable, Iterator
 
 TABLE = "base/settings/table.cc"
-READERS = ("broker/", "controller/", "node/")
+READERS = ("broker/", "cli/offline/", "controller/", "node/")
+# These join a prefix, such as sasl.oauthbearer., with the rest of a name.
+JOINERS = ("broker/handler_support/internal_topics.cc", "node/config/issuer_prefixes.cc", "node/config/provider_settings.cc")
 # These files define names of their own: the settings of groups, and the properties of a mirror's client.
 OTHER_TABLES = ("controller/metadata/group_settings.h", "node/mirror/source_file.cc")
 NOT_SETTINGS = {"group.version", "millrace.version", "share.version", "transaction.version", "index.html", "max.connection",
-                "sasl.mechanism"}
+                "sasl.mechanism", "KEY"}
 
 ROW = re.compile(r'^  \{"([^"]+)", k\w+, "[^"]*", (k\w+),', re.MULTILINE)
-DOTTED_TEXT = re.compile(r'(?<!#include )"(?:listener\.name\.\w+\.)?([a-z][a-z0-9]*(?:\.[a-z0-9]+)+)"')
+# Java's classes are values of settings.
+DOTTED_TEXT = re.compile(r'(?<!#include )"(?!org\.apache\.|kafka\.security\.)([a-z]\w*(?:\.+\w+)+)"')
 LISTENER_PREFIX = re.compile(r"^listener\.name\.\w+\.")
 # Functions of Settings, with a name that is written in the call.
-NODE_GETTER = re.compile(r'settings(?:_|\(\))?\s*(?:\.|->)(?:get_(?:bool|long|double|list)|is_set|text|values?)\(\s*"([^"]*)"\s*\)')
+NODE_GETTER = re.compile(r'(?:\.|->)(?:get_(?:bool|long|double|list)|is_set|text|values?)\(\s*"(?!--)([^"]*)"\s*\)')
 TOPIC_GETTER = re.compile(r'(?:\.|->)topic_(?:bool|long|double|list|values?)\([^";]*?,\s*"([^"]*)"\s*\)')
 
 
@@ -25,15 +28,16 @@ class SettingNames:
         rows = ROW.findall((root / TABLE).read_text())
         self.of_topics = {name for name, scope in rows if scope == "kTopic"}
         self.of_nodes = {name for name, scope in rows if scope != "kTopic"}
-        # The code also joins a prefix, such as sasl.oauthbearer., with the rest of a name.
-        self.endings = {name.split(".", dots)[-1] for name, _ in rows for dots in range(name.count(".") + 1)} | NOT_SETTINGS
+        self.endings = {name.split(".", dots)[-1] for name, _ in rows for dots in range(name.count(".") + 1)}
 
     def findings(self, path: str, text: str) -> Iterator[tuple[int, str]]:
         if not path.startswith(READERS) or not path.endswith((".cc", ".h")) or path in OTHER_TABLES:
             return
         unknown: dict[tuple[int, str], str] = {}
-        for pattern, known, what in ((DOTTED_TEXT, self.endings, "setting"), (NODE_GETTER, self.of_nodes, "node setting"),
-                                     (TOPIC_GETTER, self.of_topics, "topic setting")):
+        checks = [(DOTTED_TEXT, self.endings, "setting")] if path in JOINERS else [
+            (DOTTED_TEXT, self.of_nodes | self.of_topics | NOT_SETTINGS, "setting"), (NODE_GETTER, self.of_nodes, "node setting"),
+            (TOPIC_GETTER, self.of_topics, "topic setting")]
+        for pattern, known, what in checks:
             for match in pattern.finditer(text):
                 name = LISTENER_PREFIX.sub("", match[1])
                 if name not in known:

@@ -72,6 +72,7 @@ BREACHES = [
     ("broker/b.cc", 'settings.get_long("retention.ms");\n', "has no node setting"),
     ("controller/c.cc", 'settings.topic_long(configs_of(a, b), "node.id");\n', "has no topic setting"),
     ("node/n.cc", 'constexpr auto kName = "retension.ms";\n', "has no setting 'retension.ms'; did you mean 'retention.ms'?"),
+    ("node/n.cc", 'constexpr auto kName = "node.Id";\n', "has no setting 'node.Id'"),
     ("docs/b.md", "[gone](gone.md)\n", "leads nowhere"),
 ]
 
