@@ -31,7 +31,8 @@ void add_missing_bucket(const ShardConfig& config, const MetadataView& metadata,
                         health::NodeCondition& to) {
   if (config.tier) return;
   const auto is_tiered_here = [&](const controller::Topic* topic) {
-    return metadata.settings().topic_bool(topic->configs, controller::kRemoteStorageEnable) &&
+    return (topic->is_backed_up() ||
+            metadata.image().tier({topic->id, PartitionIndex(0)}) != nullptr) &&
            std::any_of(topic->partitions.begin(), topic->partitions.end(),
                        [&](const auto& partition) {
                          return std::ranges::count(partition.replicas, config.node_id) > 0;

@@ -139,7 +139,8 @@ Outcome check_health(Context& context) {
   outcome.notes = std::move(health->notes);
   const bool is_wide = context.globals().output == OutputFormat::kWide;
   const auto warnings = is_wide ? health->warnings : merge_by_kind(health->warnings);
-  for (const auto& warning : warnings) outcome.notes.push_back(warning.message);
+  for (const auto& warning : warnings)
+    outcome.notes.push_back(fmt::format("warning ({}): {}", warning.kind, warning.message));
   if (is_brief &&
       (shown.size() < health->reasons.size() || warnings.size() < health->warnings.size()))
     outcome.notes.emplace_back("-o wide shows each topic and node separately");
@@ -165,7 +166,7 @@ std::vector<Field> reason_fields() {
        "certificate, no_authorizer, acl_network, writes_refused, "
        "late_transaction, link_broken, link_slow, metadata_differs, demoted, cordoned, throttled, "
        "restoring, backup_old, not_backed_up, compression_pending, unknown_rack, "
-       "no_margin, under_replicated, or another kind that a node reports"},
+       "no_margin, under_replicated, or another one of docs/reference/health.md"},
       {"subject", FieldType::kString, "the affected node or topic"},
       {"message", FieldType::kString, "what is wrong and what to do"}};
 }
@@ -190,10 +191,10 @@ Command cluster_health_command() {
           "could not restart with its certificate; a full or slow disk; a corrupt replica; a node "
           "without the authorizer that others have; a hanging transaction; "
           "a partition that has no leader, whose leader cannot use its log, or that is "
-          "under-replicated; another fault that a node reports. Exits with 0 when healthy, with 1 "
-          "when not. The table has one line "
-          "for each cause, -o wide and the other formats one for each topic. Warnings do not "
-          "change the exit code; those of one kind share a line, except with -o wide.",
+          "under-replicated; an expired lease. Exits with 0 when healthy, with 1 when not. The "
+          "table has one line for each cause, -o wide and the other formats one for each topic. "
+          "Warnings do not change the exit code. They go to stderr, where those of one kind share "
+          "a line, except with -o wide; JSON and YAML also list each one.",
       .options = {{.names = "--wait",
                    .value = "DURATION",
                    .text = "repeat the check until the cluster is healthy, for at most this long",
@@ -204,9 +205,8 @@ Command cluster_health_command() {
                            {"racks", FieldType::kObjects, "whether each rack can be lost now",
                             false, rack_fields()},
                            {"warnings", FieldType::kObjects,
-                            "what will make it unhealthy: certificates that expire soon, fewer "
-                            "than three voters; slow links, demoted and cordoned nodes; and ACLs "
-                            "for networks that do not match yet",
+                            "what needs attention, but leaves it healthy, such as a bucket that "
+                            "fails or a certificate that expires soon",
                             false, reason_fields()}},
                 .columns = {{"KIND", "reasons.kind"},
                             {"SUBJECT", "reasons.subject"},

@@ -153,8 +153,7 @@ void ClientService::make_shards(const Options& options) {
     condition.is_disk_full = is_disk_full();
     add_certificates(member_, tls, around_.clock.wall_now(), condition);
     if (const auto failure = bucket_ ? bucket_->client().describe_failure() : std::nullopt)
-      condition.findings.push_back(
-          {"bucket_failing", *failure + "; its log or millrace backup now names the error"});
+      condition.findings.push_back({"bucket_failing", *failure + ", and see its log"});
   };
   std::optional<broker::TierMemory> tier_memory;
   if (config.bucket) {

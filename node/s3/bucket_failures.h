@@ -13,7 +13,8 @@ namespace millrace::node {
 /// Decides from the outcomes of attempts whether the bucket is failing. Pure; owned by an S3Client.
 class BucketFailures {
  public:
-  /// Retries usually end a failure within this time.
+  /// Retries usually end a failure within this time, so it counts when it has been repeated for
+  /// longer.
   static constexpr Duration kReportedAfter = std::chrono::seconds(5);
   /// A node may send no further request. This is longer than the default time between two backups.
   static constexpr Duration kForgottenAfter = std::chrono::minutes(10);
@@ -24,23 +25,28 @@ class BucketFailures {
     if (outcome || is_about_object(outcome.error().error.code)) {
       // The outage is over, but a policy may still deny other operations.
       std::erase_if(failures_, [&](const auto& each) {
-        return each.first == operation || !each.second.is_refusal;
+        return each.first == operation || !each.second.refusal;
       });
       return;
     }
     Failure& failure = failures_.try_emplace(operation, Failure{now}).first->second;
     failure.last = now;
-    failure.is_refusal = outcome.error().retry == S3Retry::kNever;
+    failure.refusal.reset();
+    if (outcome.error().retry == S3Retry::kNever) failure.refusal = outcome.error().error.code;
   }
 
   /// Returns nothing while the bucket works. The text omits S3's message, which may name a topic.
   [[nodiscard]] std::optional<std::string> describe(MonotonicTime now) const {
     for (const auto& [operation, failure] : failures_) {
-      if (now - failure.first < kReportedAfter || now - failure.last >= kForgottenAfter) continue;
-      if (!failure.is_refusal)
+      if (failure.last - failure.first < kReportedAfter || now - failure.last >= kForgottenAfter)
+        continue;
+      if (!failure.refusal)
         return "its requests to the bucket fail; check S3 and the network to it";
+      if (failure.refusal != ErrorCode::kPermission)
+        return "it does not find the bucket; check that the bucket exists, and the millrace.s3 "
+               "settings";
       return "the bucket refuses its " + std::string(iam_action_of(operation)) +
-             "; check its credentials, their policy and the millrace.s3 settings";
+             "; check its credentials and their policy";
     }
     return std::nullopt;
   }
@@ -49,7 +55,7 @@ class BucketFailures {
   struct Failure {
     MonotonicTime first;
     MonotonicTime last{};
-    bool is_refusal = false;
+    std::optional<ErrorCode> refusal{};  // of an attempt that a retry would not help
   };
 
   static bool is_about_object(ErrorCode code) {

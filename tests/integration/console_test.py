@@ -9,7 +9,7 @@ import unittest
 
 import confluent_kafka
 import harness
-from harness import mirrors
+from harness import health, mirrors
 from harness.browser import Browser, http_request
 from harness.light_load import LightLoad
 from harness.quorum_cluster import QuorumCluster
@@ -66,6 +66,7 @@ class ConsoleTest(unittest.TestCase):
         self.check_group_that_falls_behind()
         self.check_effective_settings()
         self.check_lists()
+        self.check_warnings_of_one_kind()
         self.check_throttled_client()
         self.check_mirror_and_late_transaction()
         self.check_phone_and_dark_mode()
@@ -140,6 +141,16 @@ class ConsoleTest(unittest.TestCase):
         self.browser.open(self.base, "topics", sort="nonsense", page="-3", order="sideways")
         self.browser.wait_for_text("Page 1 of 2")
 
+    def check_warnings_of_one_kind(self):
+        self.node.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x,11.0.0.0/8=az-y")
+        self.browser.open(self.base)
+        self.browser.wait_for_text("(1 more of this kind: rack az-y)", ".reasons")
+        self.assertNotIn("the rack 'az-y'", self.browser.text(".reasons"))
+        self.browser.find(".reasons summary").click()
+        self.node.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x,11.0.0.0/8=az-z")
+        self.browser.wait_for_text("the rack 'az-z'", ".reasons")
+        self.node.millrace("config", "unset", "millrace.client.racks")
+
     def check_throttled_client(self):
         node = self.cluster.nodes[0]
         node.millrace("quota", "set", "--client-id", "<b>greedy", "producer_byte_rate=1000")
@@ -156,6 +167,7 @@ class ConsoleTest(unittest.TestCase):
         self.browser.wait_for_text("copied", "tbody")
         self.browser.wait_for_text("Not healthy", "header")
         self.assertEqual(self.api("cluster")["reasons"], self.command_reasons())
+        health.wait_for_agreement(self.node, "late_transaction")
         self.late_transactions = self.api("late-transactions")
         self.producer.commit_transaction(60)
         self.browser.open(self.base, "mirrors")

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """`millrace cluster health` and the console say the same under each kind of fault.
 
-The tests of full, slow and corrupt disks, certificates, links and late transactions compare the two as well.
+The tests of disks, certificates, links, throttles, histories and late transactions call wait_for_agreement() as well.
 """
 
 import re
@@ -9,7 +9,7 @@ import tempfile
 import unittest
 
 import harness
-from harness import health, s3_server, tiers
+from harness import health, s3_server, securing, tiers
 from harness.quorum_cluster import QuorumCluster
 from harness.tls_files import Authority
 
@@ -50,6 +50,7 @@ class HealthTest(unittest.TestCase):
         notes = self.node.millrace("cluster", "health").stderr
         self.assertEqual([line for line in lines if line not in notes], [])
         self.assertEqual(notes.count("is demoted"), 1)
+        self.assertIn("warning (demoted): node 2", notes)
         self.assertEqual(self.node.millrace("cluster", "health", "-o", "wide").stderr.count("is demoted"), 2)
 
     def test_nodes_without_the_bucket(self):
@@ -59,7 +60,7 @@ class HealthTest(unittest.TestCase):
         self.cluster.lead(1)
         self.cluster.create_on("first", [1], {"remote.storage.enable": "true"})
         self.assertEqual(self.warned_nodes("wrong_bucket"), ["node 2"])
-        self.assertNotIn("no_bucket", str(health.of_command(self.node)))
+        self.assertNotIn("no_bucket", self.warning_kinds())
         self.node.create_topic("everywhere", 1, **tiers.TOPIC)
         self.assertEqual(self.warned_nodes("no_bucket"), ["node 3"])
 
@@ -69,11 +70,21 @@ class HealthTest(unittest.TestCase):
         self.node.millrace("config", "set", "millrace.tier.upload.interval.ms=1000")
         self.cluster.create_on("tiered", [2], {"remote.storage.enable": "true"})
         self.node.millrace("backup", "now")
+        health.wait_for_agreement(self.node, "not_backed_up")
         server.lasting_fault = s3_server.outage
         self.node.millrace("produce", "tiered", stdin="during the outage\n")
         self.assertIn("node 2", self.warned_nodes("bucket_failing"))
         server.lasting_fault = None
-        harness.wait_until(lambda: "bucket_failing" not in str(health.of_command(self.node)), "the warning to end", 60, pause=0.3)
+        harness.wait_until(lambda: "bucket_failing" not in self.warning_kinds(), "the warning to end", 60, pause=0.3)
+
+    def test_a_node_without_the_authorizer(self):
+        for node in self.cluster.nodes[1:]:
+            node.settings.update({"authorizer.class.name": securing.AUTHORIZER, "super.users": "User:ANONYMOUS"})
+        self.cluster.start()
+        health.wait_for_agreement(self.node, "no_authorizer")
+
+    def warning_kinds(self):
+        return {each["kind"] for each in health.of_command(self.node)["warnings"]}
 
     def warned_nodes(self, kind):
         result = health.wait_for_agreement(self.node, kind)

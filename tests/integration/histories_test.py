@@ -5,6 +5,7 @@ import shutil
 import unittest
 
 import harness
+from harness import health
 from harness.quorum_cluster import QuorumCluster
 
 
@@ -68,6 +69,7 @@ class HistoriesTest(unittest.TestCase):
         self.wait_until_unready(first, "two clusters that were formed with the same id")
         self.assertIn("\nmillrace_metadata_differing_nodes 1", second.metrics())
         self.assertIn("node 1 has different metadata than nodes 2, 3", second.millrace("cluster", "health", check=False).stdout)
+        health.wait_for_agreement(second, "metadata_differs")
         first.kill()
         dump = self.cluster.offline("metadata", "dump", "--log-dir", str(first.data))
         self.assertIn("orders", dump)

@@ -18,6 +18,7 @@ import unittest
 import urllib.request
 
 import harness
+from harness import health
 from harness.quorum_cluster import QuorumCluster
 from harness.raw_client import RawClient, fetch_request, produce_request, record_batch
 from tour_test import blocks
@@ -199,8 +200,7 @@ class ThrottleTest(unittest.TestCase):
 
         millrace("partition move orders 0 --replicas 1,3,2 --throttle 10KB")
         harness.wait_until(lambda: "--throttle=10000" in millrace("partition moves"), "the throttle of the reassignment")
-        health = cluster.node(1).millrace("cluster", "health", check=False)
-        self.assertIn("--throttle=10000 bytes/s to node 2", health.stdout + health.stderr)
+        self.assertIn("--throttle=10000 bytes/s to node 2", str(health.wait_for_agreement(cluster.node(1), "throttled")))
         self.assertLess(sum(path.stat().st_size for path in cluster.node(2).data.glob("orders*/*.log")), len(LINES))
         millrace("partition move orders 0 --replicas 1,3,2 --throttle 50MB --wait 60s")
         millrace("partition move orders 0 --replicas 1,3 --wait 60s")

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """One of three disks becomes slow under load: its node is demoted, reports that, and recovers. Nothing is lost."""
 
-import json
 import unittest
 
 import harness

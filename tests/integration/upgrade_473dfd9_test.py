@@ -7,6 +7,7 @@ MILLRACE_OLD_BIN is a folder with the programs of that release. Without it the t
 import unittest
 
 import harness
+from harness import health
 from harness.compression import bytes_saved_by_replication, stored_codecs
 from harness.upgrade_case import UpgradeCase
 
@@ -19,7 +20,7 @@ class UpgradeTest(UpgradeCase):
         nodes = self.cluster.nodes
         for node in nodes:
             self.restart(node, harness.BIN, kill=node is nodes[-1])
-        self.assertIn("compression_pending", self.millrace("cluster", "health", "-o", "json", check=False).stdout)
+        health.wait_for_agreement(nodes[0], "compression_pending")
         self.assertEqual((stored_codecs(nodes[0], "counters"), bytes_saved_by_replication(nodes)), ({"uncompressed"}, 0))
         self.assertIn("compression.type of counters", self.millrace("feature", "raise", "millrace.version").stderr)
         self.wait_for_progress()

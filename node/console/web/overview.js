@@ -16,10 +16,17 @@ const VERDICTS = new Map([
 ]);
 
 /** A message says after its last semicolon what to do. */
-function reasonItem(reason, tone) {
+function reasonItem(reason, tone, ...more) {
   const split = reason.message.lastIndexOf('; ');
   const [fault, advice] = split < 0 ? [reason.message] : [reason.message.slice(0, split), reason.message.slice(split + 2)];
-  return h(`li.${tone}`, {}, h('strong', {}, sentence(fault)), advice && ` ${advice.startsWith('millrace') ? `${advice}.` : sentence(advice)}`);
+  return h(`li.${tone}`, {}, h('strong', {}, sentence(fault)), advice && ` ${advice.startsWith('millrace') ? `${advice}.` : sentence(advice)}`, more);
+}
+
+/** One line for all warnings of a kind, which opens to show the others. */
+function warningItem(line, warnings) {
+  const others = warnings.filter((each) => each.kind === line.kind).slice(1);
+  return reasonItem(line, 'warn', others.length > 0
+    && h('details', {}, h('summary', {}, 'Show the others'), h('ul', {}, others.map((each) => reasonItem(each, 'warn')))));
 }
 
 function verdict(reply) {
@@ -27,7 +34,7 @@ function verdict(reply) {
     return h('section.verdict.plain', {}, h('div', {}, h('h1', {}, 'The health is not shown'),
       h('p', {}, reply ? sentence(reply.error) : 'Health, nodes and charts need Describe on the cluster. Below are the topics and groups that you may describe.')));
   }
-  const { healthy, reasons, warnings_by_kind: warnings, nodes, totals, missing, cluster_id: id } = reply.data;
+  const { healthy, reasons, warnings, warnings_by_kind: lines, nodes, totals, missing, cluster_id: id } = reply.data;
   const sizes = [counted(nodes.length, 'node'), counted(totals.topics, 'topic'), counted(totals.partitions, 'partition'),
     atLeastUnless(missing.length === 0, counted(totals.groups, 'group'))];
   const [tone, sign, title] = VERDICTS.get(healthy);
@@ -36,7 +43,7 @@ function verdict(reply) {
     h('div', {},
       h('h1', { 'aria-live': 'polite' }, title),
       h('p', {}, zoneVerdict(reply.data)),
-      h('ul.reasons', {}, reasons.map((each) => reasonItem(each, 'bad')), warnings.map((each) => reasonItem(each, 'warn')))),
+      h('ul.reasons', {}, reasons.map((each) => reasonItem(each, 'bad')), lines.map((each) => warningItem(each, warnings)))),
     h('p.identity', {}, sizes.join(' · '), h('br'), h('code', {}, id)));
 }
 

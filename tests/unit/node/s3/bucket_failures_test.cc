@@ -15,20 +15,30 @@ S3Outcome failed_with(ErrorCode code, S3Retry retry) {
 const MonotonicTime kStart{seconds(100)};
 const MonotonicTime kLater = kStart + BucketFailures::kReportedAfter;
 
-TEST_CASE("bucket failures: an outage is reported after a while, and any success ends it") {
+BucketFailures after_two_failures(storage::ObjectOperation operation, ErrorCode code,
+                                  S3Retry retry) {
   BucketFailures failures;
-  failures.on_attempt(kList, failed_with(ErrorCode::kIo, S3Retry::kAfterBackoff), kStart);
-  failures.on_attempt(kList, failed_with(ErrorCode::kIo, S3Retry::kAfterBackoff),
-                      kLater - seconds(1));
-  REQUIRE_FALSE(failures.describe(kLater - seconds(1)));
+  for (const MonotonicTime now : {kStart, kLater})
+    failures.on_attempt(operation, failed_with(code, retry), now);
+  return failures;
+}
+
+TEST_CASE("bucket failures: short trouble is never reported") {
+  BucketFailures failures;
+  for (const MonotonicTime now : {kStart, kLater - seconds(1)})
+    failures.on_attempt(kGet, failed_with(ErrorCode::kPermission, S3Retry::kNever), now);
+  REQUIRE_FALSE(failures.describe(kLater + seconds(10)));
+}
+
+TEST_CASE("bucket failures: any success ends an outage") {
+  BucketFailures failures = after_two_failures(kList, ErrorCode::kIo, S3Retry::kAfterBackoff);
   REQUIRE(failures.describe(kLater).value().starts_with("its requests to the bucket fail"));
   failures.on_attempt(kGet, {}, kLater);
   REQUIRE_FALSE(failures.describe(kLater));
 }
 
 TEST_CASE("bucket failures: a denied operation is reported until it succeeds") {
-  BucketFailures failures;
-  failures.on_attempt(kPut, failed_with(ErrorCode::kPermission, S3Retry::kNever), kStart);
+  BucketFailures failures = after_two_failures(kPut, ErrorCode::kPermission, S3Retry::kNever);
   failures.on_attempt(kGet, {}, kLater);
   const std::string text = failures.describe(kLater).value();
   REQUIRE(text.find("s3:PutObject") != std::string::npos);
@@ -37,16 +47,17 @@ TEST_CASE("bucket failures: a denied operation is reported until it succeeds") {
   REQUIRE_FALSE(failures.describe(kLater));
 }
 
-TEST_CASE("bucket failures: a missing object is none") {
-  BucketFailures failures;
-  failures.on_attempt(kGet, failed_with(ErrorCode::kNotFound, S3Retry::kNever), kStart);
-  REQUIRE_FALSE(failures.describe(kLater));
+TEST_CASE("bucket failures: a missing bucket is one, and a missing object is none") {
+  REQUIRE(after_two_failures(kGet, ErrorCode::kInvalidConfig, S3Retry::kNever)
+              .describe(kLater)
+              .value()
+              .starts_with("it does not find the bucket"));
+  REQUIRE_FALSE(after_two_failures(kGet, ErrorCode::kNotFound, S3Retry::kNever).describe(kLater));
 }
 
 TEST_CASE("bucket failures: a failure that is not repeated is forgotten") {
-  BucketFailures failures;
-  failures.on_attempt(kGet, failed_with(ErrorCode::kIo, S3Retry::kAfterBackoff), kStart);
-  const MonotonicTime end = kStart + BucketFailures::kForgottenAfter;
+  BucketFailures failures = after_two_failures(kGet, ErrorCode::kIo, S3Retry::kAfterBackoff);
+  const MonotonicTime end = kLater + BucketFailures::kForgottenAfter;
   REQUIRE(failures.describe(end - seconds(1)));
   REQUIRE_FALSE(failures.describe(end));
   failures.on_attempt(kGet, failed_with(ErrorCode::kIo, S3Retry::kAfterBackoff), end);
