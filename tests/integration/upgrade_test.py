@@ -78,9 +78,11 @@ class RollbackTest(UpgradeCase):
         self.check_backups()
 
     def test_both_commands_find_the_faults_of_both_releases(self) -> None:
-        for node in self.cluster.nodes[:2]:
-            node.programs = harness.BIN
         self.cluster.start()
+        for node in self.cluster.nodes[:2]:
+            node.kill()
+            node.programs = harness.BIN
+            node.start()
         self.millrace("cluster", "health", "--wait", "60s")
         self.millrace("config", "set", "millrace.client.racks=10.0.0.0/8=az-x")
         for node in self.cluster.nodes:
