@@ -142,11 +142,24 @@ void ConsumerHeartbeat::apply(Group& group, const GroupReplyAddress& from) const
   if (report_.epoch < kJoinEpoch) {
     leave(*group.consumer);
     response.member_epoch = request_.member_epoch;
+  } else if (needs_full_heartbeat(*group.consumer)) {
+    group.consumer->session(member_id_).was_told_to_revoke = false;  // the next one is accepted
+    response.error_code = KafkaError::kNotCoordinator;
+    response.error_message = "the coordinator has changed; send all fields of the heartbeat";
   } else {
     stay(*group.consumer, response);
   }
   ConsumerWriter(group, context_)
       .reply_when_stored(member_id_, from, std::move(response), unstored_heartbeat);
+}
+
+/// A member may have missed a partition from the previous coordinator. It does not react when it is
+/// told to revoke that partition, and it may not have noticed the change of the coordinator.
+/// Clients report their partitions after NOT_COORDINATOR.
+bool ConsumerHeartbeat::needs_full_heartbeat(const ConsumerGroup& group) const {
+  const ConsumerMember* const member = group.member(member_id_);
+  return member != nullptr && !report_.owned && !member->session.has_reported &&
+         member->session.was_told_to_revoke;
 }
 
 void ConsumerHeartbeat::leave(ConsumerGroup& group) const {
@@ -174,6 +187,8 @@ void ConsumerHeartbeat::stay(ConsumerGroup& group, ConsumerGroupHeartbeatRespons
   rebalance.maybe_search(member, client_);
   rebalance.maybe_assign();
   const bool needs_assignment = advance(rebalance, member, session);
+  session.has_reported = session.has_reported || report_.owned.has_value();
+  session.was_told_to_revoke = member.assignment.state == MemberAssignment::State::kUnrevoked;
   response.member_epoch = member.assignment.epoch.value();
   response.heartbeat_interval_ms =
       std::max(1, whole_ms(rebalance.heartbeat_interval(member, client_)));

@@ -31,6 +31,7 @@ class ConsumerHeartbeat {
   void leave(ConsumerGroup& group) const;
   void stay(ConsumerGroup& group, kafka::ConsumerGroupHeartbeatResponse& response) const;
   /// Moves the member towards its target. Returns whether the response must have the assignment.
+  [[nodiscard]] bool needs_full_heartbeat(const ConsumerGroup& group) const;
   bool advance(ConsumerRebalance& rebalance, const ConsumerMember& member,
                MemberSession& session) const;
 

@@ -113,6 +113,10 @@ struct MemberSession {
   /// Until this time a changed assignment is kept as it is, unless the member reports its
   /// partitions.
   MonotonicTime report_awaited_until;
+  /// Whether the member has reported its partitions to this coordinator at all.
+  bool has_reported = false;
+  /// Whether the last response has told the member to revoke partitions.
+  bool was_told_to_revoke = false;
 };
 
 struct ConsumerMember {

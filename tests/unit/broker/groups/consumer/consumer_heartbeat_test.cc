@@ -153,6 +153,31 @@ TEST_CASE("consumer group: a member receives a partition before it has to revoke
   }
 }
 
+TEST_CASE("consumer group: a new coordinator gets the report of a member that does not revoke") {
+  ConsumerFixture f;
+  Consumer a(f.broker, "a");
+  Consumer b(f.broker, "b");
+  f.settle({&a, &b});
+  const Indexes owned = a.partitions();
+  REQUIRE(b.leave() == KafkaError::kNone);
+  a.epoch = a.ask(a.partial_request()).member_epoch;  // the member misses its second partition
+  f.fail_over();
+  Consumer c(f.broker, "c");
+  REQUIRE(c.heartbeat() == KafkaError::kNone);
+  REQUIRE(a.take(a.ask(a.partial_request())) == KafkaError::kNone);
+  REQUIRE(a.partitions() == owned);  // so the client sees no reason to report
+  REQUIRE(a.ask(a.partial_request()).error_code == KafkaError::kNotCoordinator);
+  SECTION("clients send all fields after that error") {
+    f.settle({&a, &c});
+    REQUIRE(a.partitions() == owned);
+    REQUIRE(c.partitions().size() == 1);
+  }
+  SECTION("a client that does not keeps its session") {
+    REQUIRE(a.ask(a.partial_request()).error_code == KafkaError::kNone);
+    REQUIRE(a.ask(a.partial_request()).error_code == KafkaError::kNotCoordinator);
+  }
+}
+
 TEST_CASE("consumer group: a partial heartbeat with the previous epoch does not fence a member") {
   ConsumerFixture f;
   Consumer a(f.broker, "a");
