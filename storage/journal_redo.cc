@@ -27,7 +27,11 @@ struct Story {
     extents.clear();
     sums.clear();
     compactions.clear();
-    log = {restart.offset, restart.offset, true};
+    log = {restart.offset,
+           restart.offset,
+           true,
+           {},
+           log.was_removed || restart.number == kReplicaRemoved};
     if (restart.number == kReplicaRemoved) {
       restarts.clear();  // they were of the replica that left
     } else {

@@ -19,6 +19,9 @@ struct RedoneLog {
   /// The log began anew: what the checkpoint files say of it may be of before.
   bool restarted = false;
   CompactionMarks compaction;
+  /// The replica has left this directory, and may have returned: the file of high watermarks may
+  /// still have the value of the earlier replica.
+  bool was_removed = false;
 };
 
 /// Brings the segments and sum files of a directory up to what the journal recorded, and syncs

@@ -304,6 +304,7 @@ Status LogDirectory::redo_journal(const RunAll& run_all) {
     if (redone == logs.end()) continue;
     const RedoneLog& log = redone->second;
     if (log.restarted) partition.recovery_point = partition.recorded_end = partition.log_start = {};
+    if (log.was_removed) partition.high_watermark.reset();
     if (log.recorded_end) {
       partition.recorded_end =
           std::max(partition.recorded_end.value_or(*log.recorded_end), *log.recorded_end);
@@ -353,9 +354,10 @@ Result<Materialised> LogDirectory::materialise(const std::vector<AssignedPartiti
   return result;
 }
 
-Status LogDirectory::create_partitions(const std::vector<AssignedPartition>& partitions) {
+Status LogDirectory::create_partitions(const std::vector<AssignedPartition>& partitions,
+                                       const RunAll& run_all) {
   // All are written before the first is synced: the file system then commits them together.
-  std::vector<std::shared_ptr<File>> written;
+  Steps syncs;
   for (const AssignedPartition& partition : partitions) {
     const std::string path = path_ + "/" + partition.directory_name();
     RETURN_IF_ERROR(make_directory(files_, path, partition.id.topic_id));
@@ -364,13 +366,13 @@ Status LogDirectory::create_partitions(const std::vector<AssignedPartition>& par
     const std::array<ByteView, 1> pieces{as_bytes(text)};
     RETURN_IF_ERROR(file->truncate(0));
     RETURN_IF_ERROR(file->write_at(0, pieces));
-    written.push_back(std::move(file));
+    syncs.add([this, file = std::move(file), path]() -> Status {
+      RETURN_IF_ERROR(file->sync());
+      return files_.sync_directory(path);
+    });
     directories_[partition.id] = path;
   }
-  for (std::size_t i = 0; i < partitions.size(); ++i) {
-    RETURN_IF_ERROR(written[i]->sync());
-    RETURN_IF_ERROR(files_.sync_directory(directories_.at(partitions[i].id)));
-  }
+  RETURN_IF_ERROR(syncs.run(run_all));
   return partitions.empty() ? Status() : files_.sync_directory(path_);
 }
 
@@ -382,14 +384,27 @@ Status LogDirectory::note_upto(std::int64_t upto) {
   return {};
 }
 
-Status LogDirectory::delete_partition(const TopicPartitionId& id) {
-  const auto found = directories_.find(id);
-  if (found == directories_.end()) return {};
-  RETURN_IF_ERROR(set_aside(files_, found->second, "." + id.topic_id.to_string(), kDeleteSuffix));
-  directories_.erase(found);
-  // The partition may come back, with an empty log.
-  std::erase_if(found_, [&](const FoundPartition& partition) { return partition.id == id; });
-  return files_.sync_directory(path_);
+Status LogDirectory::delete_partitions(const std::vector<TopicPartitionId>& ids) {
+  Status status;
+  bool has_renamed = false;
+  for (const TopicPartitionId& id : ids) {
+    const auto found = directories_.find(id);
+    if (found == directories_.end()) continue;
+    const auto renamed =
+        set_aside(files_, found->second, "." + id.topic_id.to_string(), kDeleteSuffix);
+    if (!renamed) {
+      status = fail(renamed.error());
+      continue;
+    }
+    directories_.erase(found);
+    has_renamed = true;
+  }
+  if (!has_renamed) return status;
+  // A partition may come back, with an empty log.
+  std::erase_if(found_,
+                [&](const FoundPartition& each) { return !directories_.contains(each.id); });
+  RETURN_IF_ERROR(files_.sync_directory(path_));
+  return status;
 }
 
 Status LogDirectory::remove_deleted() {

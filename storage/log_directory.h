@@ -64,8 +64,7 @@ struct Materialised {
 };
 
 /// One of the directories in log.dirs: its lock, its identity, and which partitions are in it.
-/// Layout: docs/formats/log_directory.md. Every call blocks; one thread at a time (the writer
-/// thread).
+/// Layout: docs/formats/log_directory.md. Every call blocks; one thread at a time.
 ///
 /// Invariant: everything below materialised_offset() that was assigned here had a synced directory,
 /// here or on the disk that this one took the place of: without one it is lost, never new.
@@ -125,13 +124,15 @@ class LogDirectory {
                                    std::int64_t upto);
 
   /// Creates the directories of new partitions durably, without moving the materialised offset.
-  Status create_partitions(const std::vector<AssignedPartition>& partitions);
+  Status create_partitions(const std::vector<AssignedPartition>& partitions,
+                           const RunAll& run_all = run_in_order);
   /// Makes the materialised offset durable. Requires: everything assigned up to it exists, or is to
   /// count as lost.
   Status note_upto(std::int64_t upto);
 
-  /// Renames the directory to `<name>.<id>-delete` durably; remove_deleted() frees its space.
-  Status delete_partition(const TopicPartitionId& id);
+  /// Renames each directory to `<name>.<id>-delete` durably, with one sync for all;
+  /// remove_deleted() frees their space. A failure for one does not keep the others from going.
+  Status delete_partitions(const std::vector<TopicPartitionId>& ids);
   Status remove_deleted();
 
   /// A fresh journal for the writer, after every log was recovered: first makes the ends, starts

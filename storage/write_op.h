@@ -135,9 +135,9 @@ struct DeleteSegmentsOp {
   std::vector<std::shared_ptr<SegmentFiles>> segments;
   Offset log_start;
   std::vector<std::string> stale_files;  // paths of producer snapshots that nothing needs any more
-  /// A producer snapshot to write before the deletion, not with the next checkpoint: only it tells
-  /// afterwards that the last deleted offsets were transaction markers, and which producers wrote
-  /// the uploaded records. Empty: none.
+  /// A producer snapshot to write before the deletion is recorded, not with the next checkpoint:
+  /// only it tells afterwards that the last deleted offsets were transaction markers, and which
+  /// producers wrote the uploaded records. Empty: none.
   std::string urgent_snapshot{};
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <vector>
 
@@ -9,7 +10,7 @@
 
 namespace millrace::node {
 
-/// One log directory at work: its writer thread and, on that thread, its PartitionStore.
+/// One log directory at work: its writer thread, and its PartitionStore on a thread of its own.
 ///
 /// Owner: the assembly. Any thread may call it.
 class DirectoryHost {
@@ -23,6 +24,9 @@ class DirectoryHost {
   DirectoryHost(std::unique_ptr<PartitionStore> store,
                 std::unique_ptr<storage::DirectoryWriter> writer, IoPool& pool,
                 WriterThread::Deliver deliver, OnSpace on_space);
+  ~DirectoryHost() { store_thread_.stop(); }
+  DirectoryHost(const DirectoryHost&) = delete;
+  DirectoryHost& operator=(const DirectoryHost&) = delete;
 
   void start() { thread_.start(); }
   void write(std::vector<storage::WriteOp> ops) { thread_.submit(std::move(ops)); }
@@ -53,14 +57,19 @@ class DirectoryHost {
 
   void pass_on(std::vector<storage::WriterEvent> events);
   void tell(SpaceNotice::News news) const;
-  void try_create(Creation creation, storage::DirectoryWriter& writer);
+  void on_removed(std::vector<TopicPartitionId> ids);
+  void try_create(Creation creation);
+  void wait_for_store();
 
-  const std::unique_ptr<PartitionStore> store_;  // on the writer thread
+  const std::unique_ptr<PartitionStore> store_;  // on the store's thread
   const std::string path_;
-  std::optional<Creation> waiting_creation_;  // on the writer thread: until a name is free
+  std::optional<Creation> waiting_creation_;  // on the store's thread: until a name is free
   SpaceNotice space_;                         // on the writer thread
   WriterThread::Deliver deliver_;             // on the writer thread
   const OnSpace on_space_;                    // on the writer thread
+  std::atomic<bool> is_fenced_ = false;
+  std::atomic<bool> is_finishing_ = false;
+  IoPool store_thread_{"partitions", 1};
   WriterThread thread_;
 };
 

@@ -7,6 +7,7 @@
 #include "node/log/log.h"
 #include "node/partitions/assignment.h"
 #include "node/writer/background_unlinker.h"
+#include "node/writer/run_all.h"
 #include "storage/whole_file.h"
 
 namespace millrace::node {
@@ -101,7 +102,7 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
   });
   const auto all = assigned.size();
   ASSIGN_OR_RETURN(auto logs, recover_logs(
-                                  files_, pool_, to_recover(image, assigned),
+                                  files_, run_all_on(pool_), to_recover(image, assigned),
                                   [&](std::size_t done) { progress(done, all); },
                                   broker::MemoryLimits(*options_.settings, 1).producers()));
   // Which of them had acknowledged more than they have now nobody can tell.
@@ -186,9 +187,10 @@ LogsByShard PartitionStore::by_shard(std::vector<RecoveredLog> logs) const {
 
 Result<std::vector<RecoveredLog>> PartitionStore::make(const controller::MetadataImage& image,
                                                        const AssignedPartitions& partitions) {
-  RETURN_IF_ERROR(directory_->create_partitions(partitions));
-  ASSIGN_OR_RETURN(auto logs,
-                   recover_logs(files_, pool_, to_recover(image, partitions), [](std::size_t) {}));
+  const storage::RunAll run_all = run_all_in_background_on(pool_);
+  RETURN_IF_ERROR(directory_->create_partitions(partitions, run_all));
+  ASSIGN_OR_RETURN(
+      auto logs, recover_logs(files_, run_all, to_recover(image, partitions), [](std::size_t) {}));
   // Once an image with these partitions is out they may be written to, so from now on one without
   // its directory is lost. After a failure the offset stays, and the next start makes what is
   // missing.
@@ -203,9 +205,10 @@ bool PartitionStore::is_name_taken(const storage::AssignedPartition& partition) 
   return found != names_.end() && found->second != partition.id;
 }
 
-/// Whether the shards were told that the replica is not here any more and have not let go of it.
+/// Whether the shards were told that the replica is not here any more, and it is not deleted yet.
 bool PartitionStore::is_leaving(const controller::MetadataImage& published,
                                 const storage::AssignedPartition& partition) const {
+  if (released_.contains(partition.id)) return true;
   if (!names_.contains(partition.directory_name())) return false;
   const auto* known = published.partition(partition.id);
   return known == nullptr || !controller::contains(known->replicas, options_.node_id);
@@ -226,9 +229,8 @@ AssignedPartitions PartitionStore::missing(const controller::MetadataImage& imag
 
 std::optional<NewLogs> PartitionStore::create_new(const controller::MetadataImage& image,
                                                   const controller::MetadataImage& published,
-                                                  Offset from, storage::DirectoryWriter& writer) {
-  NewLogs made{LogsByShard(options_.shard_count)};
-  if (writer.fenced()) return made;
+                                                  Offset from) {
+  NewLogs made = no_new_logs();
   const auto begin = std::min(from, no_space_since_.value_or(from));
   for (const auto& each : assigned_partitions(image, options_.node_id, begin)) {
     if (is_leaving(published, each)) return std::nullopt;
@@ -247,7 +249,7 @@ std::optional<NewLogs> PartitionStore::create_new(const controller::MetadataImag
       names_[each.directory_name()] = each.id;
       vanished_.erase(each.id);
     }
-    for (const auto& each : *logs) writer.add_log(each.open);
+    for (const auto& each : *logs) made.open.push_back(each.open);
     made.logs = by_shard(std::move(*logs));
   }
   // What is there from an earlier time counts as lost from now on, too, should it vanish.
@@ -278,20 +280,17 @@ bool PartitionStore::note_failure(const Error& error, std::size_t count, Offset 
   return true;
 }
 
-bool PartitionStore::release_partition(const TopicPartitionId& id,
-                                       storage::DirectoryWriter& writer) {
-  writer.remove_log(id);
-  if (!writer.note_removed(id)) return false;
+void PartitionStore::delete_partitions(const std::vector<TopicPartitionId>& ids) {
+  for (const TopicPartitionId& id : ids) released_.extract(id);
   // Also after a failure: a name that stays taken would keep every later topic from being
   // published.
-  std::erase_if(names_, [&](const auto& each) { return each.second == id; });
-  if (auto status = directory_->delete_partition(id); !status) {
+  const std::set<TopicPartitionId> deleted(ids.begin(), ids.end());
+  std::erase_if(names_, [&](const auto& each) { return deleted.contains(each.second); });
+  if (auto status = directory_->delete_partitions(ids); !status) {
     log_error("cannot delete the directory of a partition; the next start sets it aside",
               {{"reason", status.error().message}});
-    return true;
   }
   remove_deleted_later();
-  return true;
 }
 
 void PartitionStore::remove_deleted_later() {

@@ -26,13 +26,15 @@ struct NewLogs {
   LogsByShard logs;
   /// False: for some there is no space. They are offline; try again.
   bool is_complete = true;
+  /// The writer has to know these before the shards get the logs.
+  std::vector<storage::OpenLog> open = {};
 };
 
 /// Keeps the partition directories of one log directory in step with the metadata: opens what
 /// exists at start, makes new ones before their image is published, removes what was let go.
 ///
 /// Owner: the assembly. open_all() comes first, on one thread; from then on everything runs on the
-/// directory's writer thread.
+/// directory's own thread for this work, so that no append waits for it.
 class PartitionStore {
  public:
   struct Options {
@@ -68,20 +70,23 @@ class PartitionStore {
   /// earlier calls had no space for. The shards have seen `published`. What fails is logged and
   /// left out: such a partition is offline, without space until a later call finds some, else until
   /// the next start. Nothing while a directory is still to go, of a deleted topic with this name or
-  /// of a replica that left and is to come back: try again after release_partition().
+  /// of a replica that left and is to come back: try again after delete_partitions().
   std::optional<NewLogs> create_new(const controller::MetadataImage& image,
-                                    const controller::MetadataImage& published, Offset from,
-                                    storage::DirectoryWriter& writer);
+                                    const controller::MetadataImage& published, Offset from);
+
+  /// Any thread.
+  [[nodiscard]] NewLogs no_new_logs() const { return {LogsByShard(options_.shard_count)}; }
 
   /// The cluster knows what this replica has lost: create_new() may make the vanished directories
   /// of partitions that other nodes have too, to be filled from there. Not before, or the next
   /// start would take an empty log for a complete one.
   void allow_rebuild();
 
-  /// The owner has destroyed its log: the directory goes, its space in the background. False when
-  /// the journal has no room to say so: try again after its next checkpoint. Requires: the writer
-  /// is quiet().
-  bool release_partition(const TopicPartitionId& id, storage::DirectoryWriter& writer);
+  /// The owner has destroyed its log, and a call of delete_partitions() will name it.
+  void note_released(const TopicPartitionId& id) { released_.insert(id); }
+  /// The directories go, their space in the background. Requires: the writer has returned these
+  /// from take_removed_logs().
+  void delete_partitions(const std::vector<TopicPartitionId>& ids);
 
   /// After the last operation: the next start need not doubt the logs.
   Status mark_clean(bool is_checkpointed) { return directory_->mark_clean(is_checkpointed); }
@@ -117,6 +122,7 @@ class PartitionStore {
   std::set<TopicPartitionId> vanished_;   // that other nodes can fill again
   bool may_rebuild_ = false;
   std::map<std::string, TopicPartitionId> names_;  // directories that exist
+  std::multiset<TopicPartitionId> released_;       // and not deleted yet
   struct Removal;
   const std::shared_ptr<Removal> removal_;
 };

@@ -1,7 +1,7 @@
 #include "node/partitions/recover_logs.h"
 
 #include "node/log/log.h"
-#include "node/writer/run_all.h"
+#include "node/loops/mutex.h"
 #include "storage/log/producer_eviction.h"
 
 namespace millrace::node {
@@ -58,7 +58,8 @@ struct Shared {
 
 }  // namespace
 
-Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files, IoPool& pool,
+Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files,
+                                               const storage::RunAll& run_all,
                                                std::vector<LogToRecover> logs,
                                                absl::AnyInvocable<void(std::size_t done)> progress,
                                                std::size_t producers_max) {
@@ -76,7 +77,7 @@ Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files, IoPoo
       if (!shared.has_failed()) shared.take(recover_one(files, each));
     });
   }
-  run_all_on(pool)(std::move(tasks));
+  run_all(std::move(tasks));
   const MutexLock lock(shared.mutex);
   if (shared.error) return fail(*shared.error);
   return std::move(shared.done);

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "node/loops/io_pool.h"
 #include "storage/log/log.h"
 #include "storage/recovery.h"
 #include "storage/writer/directory_writer.h"
@@ -25,11 +24,12 @@ struct RecoveredLog {
   std::unique_ptr<storage::Log> log;
 };
 
-/// Recovers all of them side by side on the pool; the caller helps and waits. `progress` is called
+/// Recovers all of them with `run_all`, and waits. `progress` is called
 /// with the number done so far, from any thread, one call at a time. The logs together keep about
 /// `producers_max` producers at most. Errors: the first that occurred; a damaged log is not an
 /// error.
-Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files, IoPool& pool,
+Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files,
+                                               const storage::RunAll& run_all,
                                                std::vector<LogToRecover> logs,
                                                absl::AnyInvocable<void(std::size_t done)> progress,
                                                std::size_t producers_max = SIZE_MAX);

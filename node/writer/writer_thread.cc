@@ -23,11 +23,12 @@ constexpr std::uint64_t kUnreportedBytesMax = 256 << 10;
 }  // namespace
 
 WriterThread::WriterThread(std::string name, std::unique_ptr<storage::DirectoryWriter> writer,
-                           IoPool& pool, Deliver deliver)
+                           IoPool& pool, Deliver deliver, OnRemoved on_removed)
     : name_(std::move(name)),
       writer_(std::move(writer)),
       pool_(pool),
       deliver_(std::move(deliver)),
+      on_removed_(std::move(on_removed)),
       run_all_(run_all_on(pool)),
       run_all_in_background_(run_all_in_background_on(pool)) {}
 
@@ -56,8 +57,8 @@ void WriterThread::post(WriterTask task) {
   });
 }
 
-void WriterThread::post_quiet(WriterTask task) {
-  add_to_inbox([&](Inbox& inbox) { inbox.quiet_tasks.push_back(std::move(task)); });
+void WriterThread::remove_log(const TopicPartitionId& id) {
+  add_to_inbox([&](Inbox& inbox) { inbox.removals.push_back(id); });
 }
 
 void WriterThread::add_to_inbox(absl::FunctionRef<void(Inbox&)> add) {
@@ -92,7 +93,7 @@ std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
   taken.finishing = inbox_.finishing;
   std::swap(taken.tasks, inbox_.tasks);
   std::swap(taken.ops, inbox_.ops);
-  std::swap(taken.quiet_tasks, inbox_.quiet_tasks);
+  std::swap(taken.removals, inbox_.removals);
   return taken;
 }
 
@@ -112,18 +113,18 @@ bool WriterThread::has_work() const {
 
 /// Returns whether it was the last one.
 bool WriterThread::take_turn(Inbox inbox) {
-  std::move(inbox.quiet_tasks.begin(), inbox.quiet_tasks.end(), std::back_inserter(quiet_tasks_));
-  const bool may_end = inbox.finishing && inbox.is_empty() && quiet_tasks_.empty() && is_quiet() &&
+  removals_.insert(removals_.end(), inbox.removals.begin(), inbox.removals.end());
+  const bool may_end = inbox.finishing && inbox.is_empty() && removals_.empty() && is_quiet() &&
                        !is_round_postponed_;
   run_tasks(std::move(inbox.tasks));
   write(std::move(inbox.ops));
   if (round_without_space_) retry_round(inbox.finishing);
   if (!round_out_) {
     // The journal is the round's while one is out, so everything that looks at it comes first.
-    work_on_checkpoint(may_end);
+    work_on_jobs(may_end);
     begin_round(inbox.finishing);
     // A round that finds the journal full asks for a checkpoint.
-    if (!round_out_) work_on_checkpoint(false);
+    if (!round_out_) work_on_jobs(false);
   }
   deliver_events();
   if (may_end && last_checkpoint_begun_ && is_quiet()) return true;
@@ -137,7 +138,7 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
   const MutexLock lock(mutex_);
   is_in_turn_ = false;
   has_ended_ = is_last;
-  awaits_disk_ = (round_out_ && !round_without_space_) || checkpoint_out_;
+  awaits_disk_ = (round_out_ && !round_without_space_) || job_out_;
   next_turn_at_ = std::chrono::steady_clock::now() + pause();
   counters_ = writer_->counters();
   if (round) sync_meter_.begin_round(counters_.bytes_written, SystemClock().now());
@@ -214,13 +215,14 @@ void WriterThread::retry_round(bool is_finishing) {
   }
 }
 
-void WriterThread::work_on_checkpoint(bool last) {
-  if (checkpoint_done_) {
-    writer_->finish_checkpoint(std::move(checkpoint_done_));
-    checkpoint_out_ = false;
+void WriterThread::work_on_jobs(bool last) {
+  if (finish_job_) {
+    std::exchange(finish_job_, nullptr)(*writer_);
+    job_out_ = false;
   }
-  if (checkpoint_out_) return;
-  run_tasks(std::exchange(quiet_tasks_, {}));
+  if (job_out_) return;
+  for (const TopicPartitionId& id : std::exchange(removals_, {})) writer_->remove_log(id);
+  if (begin_file_changes()) return;
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
   const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause;
   const std::uint64_t written = writer_->counters().bytes_written - checkpointed_bytes_;
@@ -228,23 +230,46 @@ void WriterThread::work_on_checkpoint(bool last) {
   if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();
 }
 
+/// The batch begins at once, also while background work fills the pool: a follower waits for it.
+bool WriterThread::begin_file_changes() {
+  auto batch = writer_->start_file_changes();
+  if (!batch) return false;
+  job_out_ = true;
+  pool_.post([this, batch = std::move(batch)]() mutable {
+    batch->run(run_all_in_background_);
+    end_job([batch = std::move(batch)](storage::DirectoryWriter& writer) mutable {
+      writer.finish_file_changes(std::move(batch));
+    });
+  });
+  return true;
+}
+
 void WriterThread::begin_checkpoint() {
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
-  checkpoint_out_ = true;
+  job_out_ = true;
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
   pool_.post_background([this, checkpoint = std::move(checkpoint)]() mutable {
     checkpoint->run(run_all_in_background_);
-    post([this, checkpoint = std::move(checkpoint)](storage::DirectoryWriter&) mutable {
-      checkpoint_done_ = std::move(checkpoint);
+    end_job([checkpoint = std::move(checkpoint)](storage::DirectoryWriter& writer) mutable {
+      writer.finish_checkpoint(std::move(checkpoint));
     });
+  });
+}
+
+/// On the pool.
+void WriterThread::end_job(WriterTask finish) {
+  post([this, finish = std::move(finish)](storage::DirectoryWriter&) mutable {
+    finish_job_ = std::move(finish);
   });
 }
 
 void WriterThread::deliver_events() {
   auto events = writer_->take_events();
   if (!events.empty()) deliver_(std::move(events));
+  auto removed = writer_->take_removed_logs();
+  if (!removed.empty()) on_removed_(std::move(removed));
 }
 
 bool WriterThread::finish() {

@@ -26,7 +26,8 @@ namespace millrace::node {
 ///
 /// Two threads take turns, one at a time. The one that began a round syncs it, and then takes
 /// the next turn; the other is woken only if operations arrive meanwhile. An append to an idle
-/// directory therefore wakes one thread.
+/// directory therefore wakes one thread. Beside the rounds, one job at a time runs on the I/O pool:
+/// a batch of file changes or a checkpoint. A turn never waits for a sync.
 ///
 /// Owner: the assembly. Any thread may call submit(), post() and counters(); the tasks of one
 /// caller, and its operations on each log, are carried out in the order of its calls.
@@ -34,10 +35,12 @@ class WriterThread {
  public:
   /// Gets what happened, in a turn.
   using Deliver = absl::AnyInvocable<void(std::vector<storage::WriterEvent>)>;
+  /// Gets the result of DirectoryWriter::take_removed_logs(), in a turn.
+  using OnRemoved = absl::AnyInvocable<void(std::vector<TopicPartitionId>)>;
   using WriterTask = absl::AnyInvocable<void(storage::DirectoryWriter&) &&>;
 
   WriterThread(std::string name, std::unique_ptr<storage::DirectoryWriter> writer, IoPool& pool,
-               Deliver deliver);
+               Deliver deliver, OnRemoved on_removed);
   ~WriterThread();
   WriterThread(const WriterThread&) = delete;
   WriterThread& operator=(const WriterThread&) = delete;
@@ -46,9 +49,8 @@ class WriterThread {
   void submit(std::vector<storage::WriteOp> ops);
   /// Runs in a turn, in order with the caller's operations.
   void post(WriterTask task);
-  /// The same, once neither a round nor a checkpoint is out: for what takes files away that these
-  /// may still sync. Order is kept among such tasks, and they come after what was posted before.
-  void post_quiet(WriterTask task);
+  /// Calls DirectoryWriter::remove_log() once the writer is quiet, after what was submitted before.
+  void remove_log(const TopicPartitionId& id);
   /// Carries out and commits everything submitted so far, writes a last checkpoint and ends the
   /// threads. Blocks. False when the directory is fenced. Idempotent.
   bool finish();
@@ -66,12 +68,10 @@ class WriterThread {
   struct Inbox {
     std::vector<WriterTask> tasks;
     std::vector<storage::WriteOp> ops;  // submitted since the last post(); written after `tasks`
-    std::vector<WriterTask> quiet_tasks;
+    std::vector<TopicPartitionId> removals;
     bool finishing = false;
 
-    [[nodiscard]] bool is_empty() const {
-      return tasks.empty() && ops.empty() && quiet_tasks.empty();
-    }
+    [[nodiscard]] bool is_empty() const { return tasks.empty() && ops.empty() && removals.empty(); }
   };
 
   void run();
@@ -87,9 +87,11 @@ class WriterThread {
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
-  void work_on_checkpoint(bool last);
+  void work_on_jobs(bool last);
+  bool begin_file_changes();
   void begin_checkpoint();
-  [[nodiscard]] bool is_quiet() const { return !round_out_ && !checkpoint_out_; }
+  void end_job(WriterTask finish);
+  [[nodiscard]] bool is_quiet() const { return !round_out_ && !job_out_; }
   void deliver_events();
   void add_to_inbox(absl::FunctionRef<void(Inbox&)> add);
 
@@ -97,20 +99,21 @@ class WriterThread {
   const std::unique_ptr<storage::DirectoryWriter> writer_;  // only in a turn, once started
   IoPool& pool_;
   Deliver deliver_;
+  OnRemoved on_removed_;
   storage::RunAll run_all_;
   storage::RunAll run_all_in_background_;
   std::array<std::thread, 2> threads_;
   std::atomic<std::uint64_t> capacity_ = 0;
   // Only in a turn:
   RoundPacer pacer_;
-  bool is_round_postponed_ = false;  // by the pacer
-  std::vector<WriterTask> quiet_tasks_;
+  bool is_round_postponed_ = false;         // by the pacer
+  std::vector<TopicPartitionId> removals_;  // wait until the writer is quiet
   bool round_out_ = false;
   std::unique_ptr<storage::CommitRound> round_to_run_;  // out, and runs when the turn has ended
   std::unique_ptr<storage::CommitRound> round_without_space_;  // out, and waits to run again
   std::chrono::steady_clock::time_point retry_round_at_;
-  bool checkpoint_out_ = false;
-  std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is out
+  bool job_out_ = false;
+  WriterTask finish_job_;  // waits until no round is out
   bool last_checkpoint_begun_ = false;
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;
@@ -122,7 +125,7 @@ class WriterThread {
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
   int sleeping_ ABSL_GUARDED_BY(mutex_) = 0;  // threads
   // These three as the last turn left them:
-  bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a checkpoint will add a task
+  bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a job will add a task
   std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);
   storage::WriterCounters counters_ ABSL_GUARDED_BY(mutex_);
   SyncMeter sync_meter_ ABSL_GUARDED_BY(mutex_);

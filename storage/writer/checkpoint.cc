@@ -11,9 +11,10 @@
 namespace millrace::storage {
 
 Checkpoint::Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred,
-                       std::string reserve_directory)
+                       OffsetFiles offsets, std::string reserve_directory)
     : files_(files),
       deferred_(std::move(deferred)),
+      offsets_(std::move(offsets)),
       reserve_directory_(std::move(reserve_directory)) {
   for (auto& [id, log] : logs) {
     for (auto& [base, state] : log.segments) {
@@ -24,11 +25,15 @@ Checkpoint::Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferr
                         std::exchange(state.unsynced, false)});
     }
     if (std::exchange(log.directory_unsynced, false)) directories_.insert(log.directory);
-    synced_ends_[id] = log.written_end;
   }
 }
 
 void Checkpoint::run(const RunAll& run_all) {
+  save_logs(run_all);
+  if (status_) offsets_status_ = offsets_.write(files_);
+}
+
+void Checkpoint::save_logs(const RunAll& run_all) {
   constexpr std::uint64_t kFirstLoanBytes = 128 << 10;
   bool lacks_space = attempt(run_all);
   if (!lacks_space || reserve_directory_.empty()) return;
@@ -132,14 +137,8 @@ void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) co
     if (found == logs.end() || !part.sealed_at) continue;
     events.push_back(SegmentSaved{found->second.ref, part.files->base_offset, *part.sealed_at});
   }
-  for (const auto& [id, end] : synced_ends_) {
-    const auto found = logs.find(id);
-    if (found == logs.end()) continue;
-    // Only PendingFileChanges lowers it for a truncation, because that waits until the file is
-    // written.
-    WriterLog& log = found->second;
-    log.checkpointed_end = std::max(log.checkpointed_end, std::min(end, log.written_end));
-  }
+  if (!offsets_.recovery_points) return;
+  for (const auto& [id, end] : *offsets_.recovery_points) logs.at(id).checkpointed_end = end;
 }
 
 void Checkpoint::restore(WriterLogs& logs, DeferredFiles& deferred) {

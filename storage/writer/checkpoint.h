@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -10,23 +9,27 @@
 
 #include "storage/steps.h"
 #include "storage/whole_file.h"
+#include "storage/writer/offset_checkpoints.h"
 #include "storage/writer/writer_log.h"
 
 namespace millrace::storage {
 
-/// Frees journal space: writes the checksums and the deferred files, and syncs all that was written
-/// before it began. The DirectoryWriter makes it, any thread runs it beside the commit rounds, and
-/// the writer completes it.
+/// Frees journal space: writes the checksums and the deferred files, syncs all that was written
+/// before it began, and then writes the offset files. The DirectoryWriter makes it, any thread runs
+/// it beside the commit rounds, and the writer completes it.
 class Checkpoint {
  public:
   /// Takes the unsaved state out of `logs`. On a full disk it borrows from the space reserve of
   /// `reserve_directory`, unless that is empty.
-  Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred,
+  Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred, OffsetFiles offsets,
              std::string reserve_directory);
 
   /// Blocks.
   void run(const RunAll& run_all);
   [[nodiscard]] const Status& status() const { return status_; }
+  /// The offset files, which are written only if status() is a success.
+  [[nodiscard]] const OffsetFiles& offsets() const { return offsets_; }
+  [[nodiscard]] const Status& offsets_status() const { return offsets_status_; }
   /// After success: raises the recovery points, and adds the saved segments to `events`.
   void complete(WriterLogs& logs, std::vector<WriterEvent>& events) const;
   /// After kNoSpace: returns the unsaved state for the next checkpoint.
@@ -45,6 +48,7 @@ class Checkpoint {
     std::uint64_t checksums_at = 0;  // the size of that file before
   };
 
+  void save_logs(const RunAll& run_all);
   bool attempt(const RunAll& run_all);
   Status write_and_sync(const RunAll& run_all);
   Status replace(DeferredFiles::const_iterator begin, DeferredFiles::const_iterator end);
@@ -55,11 +59,12 @@ class Checkpoint {
 
   FileSystem& files_;
   DeferredFiles deferred_;
+  const OffsetFiles offsets_;
   const std::string reserve_directory_;
   std::vector<Part> parts_;
   std::set<std::string> directories_;
-  std::map<TopicPartitionId, Offset> synced_ends_;
   Status status_;
+  Status offsets_status_;
 };
 
 }  // namespace millrace::storage

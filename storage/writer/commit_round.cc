@@ -1,7 +1,9 @@
 #include <algorithm>
+#include <span>
 
 #include "storage/segment/sum.h"
 #include "storage/writer/directory_writer.h"
+#include "storage/writer/urgent_snapshots.h"
 
 /// The commit rounds that a DirectoryWriter hands out to other threads.
 namespace millrace::storage {
@@ -16,9 +18,18 @@ struct DirectoryWriter::RoundLog {
   std::optional<PendingRestart> restart;
 };
 
+/// How much slow work a round has taken on.
+struct DirectoryWriter::Admission {
+  std::size_t shrinking_logs = 0;
+  std::size_t urgent_snapshots = 0;
+  /// A checkpoint waits for the running batch of file changes, so no further one may gather.
+  bool is_checkpoint_waiting = false;
+};
+
 class DirectoryWriter::Round final : public CommitRound {
  public:
-  Round(FileSystem& files, Journal& journal) : files_(files), journal_(journal) {}
+  Round(FileSystem& files, const std::string& directory, Journal& journal)
+      : files_(files), directory_(directory), journal_(journal) {}
 
   void run(const RunAll& run_all) override {
     Steps steps;
@@ -26,6 +37,7 @@ class DirectoryWriter::Round final : public CommitRound {
     for (const auto& path : sync_directories)
       steps.add([this, path] { return files_.sync_directory(path); });
     status = steps.run(run_all);
+    if (status) status = snapshots.write(files_, directory_, run_all);
     if (status) status = journal_.append(record);
   }
   [[nodiscard]] bool lacks_space() const override {
@@ -35,28 +47,34 @@ class DirectoryWriter::Round final : public CommitRound {
   std::vector<RoundLog> logs;
   std::vector<std::shared_ptr<File>> sync_files;
   std::vector<std::string> sync_directories;
+  UrgentSnapshots snapshots;
+  bool began_during_checkpoint = false;
+  std::size_t removals = 0;  // the first of unrecorded_removals_
   JournalRecord record;
   Status status;
 
  private:
   FileSystem& files_;
+  const std::string& directory_;
   Journal& journal_;
 };
 
 std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
-  if (is_round_running_ || fenced_ || waiting_.empty()) return nullptr;
+  if (is_round_running_ || fenced_ || (waiting_.empty() && unrecorded_removals_.empty()))
+    return nullptr;
   // Enough for the smallest journal to take a round into each half.
   const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
-  auto round = std::make_unique<Round>(files_, journal_);
-  std::uint64_t journal_bytes_used = 0;
+  auto round = std::make_unique<Round>(files_, directory_, journal_);
+  round->began_during_checkpoint = is_checkpoint_running_;
+  take_removals(*round);
+  std::uint64_t journal_bytes_used = round->removals > 0 ? journal_bytes(round->record) : 0;
   std::size_t scarce_syncs = 0;
-  std::size_t restarts = file_changes_.restart_count();
+  Admission admission{.shrinking_logs = file_changes_.log_count(),
+                      .is_checkpoint_waiting = !changing_.empty() && wants_checkpoint()};
   std::vector<TopicPartitionId> taken;
   for (const TopicPartitionId& id : waiting_) {
     WriterLog& log = logs_.at(id);
-    // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
-    if (log.flushing && is_checkpoint_running_) continue;
-    if (log.restart && ++restarts > kRestartsPerRoundMax) continue;
+    if (!admits(log, admission)) continue;
     const bool fits_journal = !log.flushing && log.pending_bytes <= kJournalBytesPerFileMax &&
                               journal_bytes_used + log.pending_bytes <= budget;
     const bool saves_bandwidth = fits_journal && is_bandwidth_scarce_ &&
@@ -90,6 +108,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     into.ends.push_back({id, end});
     if (through_journal) move_into(into.extents, log.pending.extents);
     if (log.flushing) take_everything(id, log, *round);
+    take_urgent_snapshot(log, *round);
     if (!through_journal) {
       for (const Offset base : log.dirty) {
         if (const auto found = log.segments.find(base); found != log.segments.end()) {
@@ -102,7 +121,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
                            std::exchange(log.deletions, {}), std::exchange(log.replacements, {}),
                            std::exchange(log.restart, std::nullopt)});
   }
-  if (taken.empty()) return nullptr;
+  if (taken.empty() && round->removals == 0) return nullptr;
   if (!journal_.has_room(journal_bytes(round->record))) {
     give_back(*round);
     journal_full_ = true;
@@ -114,13 +133,41 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     log.pending_bytes = 0;
     if (std::exchange(log.flushing, false)) log.has_memory_writes = false;
     log.dirty.clear();
+    log.urgent_snapshot.clear();
     waiting_.erase(id);
   }
   if (!round->record.extents.empty()) ++counters_.journal_rounds;
-  counters_.round_syncs += round->sync_files.size() + round->sync_directories.size() + 1;
+  counters_.round_syncs +=
+      round->sync_files.size() + round->sync_directories.size() + 2 * round->snapshots.size() + 1;
   counters_.journal_bytes += journal_bytes(round->record);
   is_round_running_ = true;
   return round;
+}
+
+/// Whether the log takes part in this round, or waits for a later one.
+bool DirectoryWriter::admits(const WriterLog& log, Admission& admission) const {
+  // What a checkpoint took along is not saved before it is done: a flush has to wait for it.
+  if (log.flushing && is_checkpoint_running_) return false;
+  if (log.is_shrinking())
+    return !admission.is_checkpoint_waiting && ++admission.shrinking_logs <= kShrinkingLogsMax;
+  if (!log.replacements.empty()) return !admission.is_checkpoint_waiting;
+  if (log.urgent_snapshot.empty() || log.pending_bytes > 0 || log.flushing) return true;
+  return ++admission.urgent_snapshots <= kUrgentSnapshotsPerRoundMax;
+}
+
+void DirectoryWriter::take_removals(Round& round) const {
+  round.removals = std::min(unrecorded_removals_.size(), kRemovedLogsPerRoundMax);
+  for (std::size_t i = 0; i < round.removals; ++i) {
+    round.record.restarts.push_back(
+        {.id = unrecorded_removals_[i], .offset = Offset(0), .number = kReplicaRemoved});
+  }
+}
+
+/// A snapshot that is not among the deferred files is durable already.
+void DirectoryWriter::take_urgent_snapshot(const WriterLog& log, Round& round) const {
+  if (log.urgent_snapshot.empty()) return;
+  if (const auto found = deferred_.find(log.urgent_snapshot); found != deferred_.end())
+    round.snapshots.add(found->first, found->second.content);
 }
 
 /// The record of a flush names an end: it brings the sums of everything below, and the round syncs
@@ -142,7 +189,7 @@ void DirectoryWriter::take_everything(const TopicPartitionId& id, WriterLog& log
 
 void DirectoryWriter::give_back(Round& round) {
   // Everything goes back to the log it came from; the order within a log is kept.
-  for (auto& restart : round.record.restarts)
+  for (auto& restart : std::span(round.record.restarts).subspan(round.removals))
     logs_.at(restart.id).pending.restarts.push_back(restart);
   for (auto& compaction : round.record.compactions)
     logs_.at(compaction.id).pending.compactions.push_back(compaction);
@@ -165,6 +212,11 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
   is_round_running_ = false;
   ++counters_.rounds;
   if (!check(round.status)) return;
+  for (std::size_t i = 0; i < round.removals; ++i, unrecorded_removals_.pop_front())
+    recorded_removals_.push_back(unrecorded_removals_.front());
+  must_refill_reserve_ = must_refill_reserve_ || round.snapshots.has_borrowed_space();
+  // A checkpoint may still write an older snapshot of the same name over the round's.
+  if (!round.began_during_checkpoint) round.snapshots.erase_written(deferred_);
   for (RoundLog& each : round.logs) {
     const auto found = logs_.find(each.ref.id);
     if (found == logs_.end()) continue;
@@ -180,7 +232,8 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
     if (each.truncation) file_changes_.add(std::move(*each.truncation));
     events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
   }
-  change_files();
+  file_changes_.allow_retry();
+  delete_files();
 }
 
 }  // namespace millrace::storage

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "storage/whole_file.h"
 #include "storage/writer/log_restart.h"
 #include "storage/writer/space_reserve.h"
 
@@ -15,7 +14,7 @@ namespace {
 constexpr double kCheckpointFill = 0.05;
 /// ... or when so many small files wait for one.
 constexpr std::size_t kDeferredFilesMax = 8192;
-/// From this fill on, a checkpoint does not wait for a backlog of restarts.
+/// From this fill on, a checkpoint does not wait for a backlog of truncations and restarts.
 constexpr double kUrgentCheckpointFill = 0.5;
 
 /// Where in its file a partition's pieces of write-back end, from 0 to below kWriteBackBytes:
@@ -27,13 +26,6 @@ std::uint64_t write_back_shift(const TopicPartitionId& id) {
   return kWriteBackBytes * turn >> 32;
 }
 
-/// A running checkpoint may be writing a file of the same name.
-Status write_urgent_snapshot(FileSystem& files, const std::string& path, ByteView content) {
-  ASSIGN_OR_RETURN(const StagedFile staged, stage_file(files, path, content, ".urgent.tmp"));
-  RETURN_IF_ERROR(sync_and_rename(files, {&staged, 1}));
-  return files.sync_directory(directory_of(path));
-}
-
 }  // namespace
 
 DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
@@ -41,7 +33,7 @@ DirectoryWriter::DirectoryWriter(FileSystem& files, std::string directory, Journ
     : files_(files),
       directory_(std::move(directory)),
       journal_(std::move(journal)),
-      offset_checkpoints_(files, directory_, logs_),
+      offset_checkpoints_(directory_, logs_),
       file_changes_(files, logs_, deferred_, offset_checkpoints_, std::move(unlink_later)) {}
 
 DirectoryWriter::~DirectoryWriter() = default;
@@ -55,36 +47,27 @@ void DirectoryWriter::add_log(const OpenLog& log) {
   state.checkpointed_end = log.durable_end;
   state.high_watermark = state.stored_high_watermark = log.high_watermark;
   logs_[log.id] = std::move(state);
-  check(offset_checkpoints_.on_log_added(log.id));
 }
 
 void DirectoryWriter::remove_log(const TopicPartitionId& id) {
+  CHECK(quiet());
+  has_later_operations_ = true;
+  unrecorded_removals_.push_back(id);
   const auto found = logs_.find(id);
   if (found == logs_.end()) return;
-  erase_directory(deferred_, found->second.directory);
+  extract_directory(deferred_, found->second.directory);
   waiting_.erase(id);
-  offset_checkpoints_.on_log_removed(id);
+  offset_checkpoints_.on_log_removed();
   file_changes_.on_log_removed(id);
   logs_.erase(found);
 }
 
-bool DirectoryWriter::note_removed(const TopicPartitionId& id) {
-  CHECK(quiet());
-  if (fenced_) return true;
-  has_later_operations_ = true;
-  JournalRecord record;
-  record.restarts.push_back({.id = id, .offset = Offset(0), .number = kReplicaRemoved});
-  if (!journal_.has_room(journal_bytes(record))) {
-    journal_full_ = true;
-    return false;
+std::vector<TopicPartitionId> DirectoryWriter::take_removed_logs() {
+  if (fenced_ && !is_round_running_) {
+    std::ranges::copy(unrecorded_removals_, std::back_inserter(recorded_removals_));
+    unrecorded_removals_.clear();
   }
-  const auto recorded = journal_.append(record);
-  if (!recorded && recorded.error().code == ErrorCode::kNoSpace) {
-    journal_full_ = true;  // a checkpoint comes before the next try
-    return false;
-  }
-  check(recorded);
-  return true;
+  return std::exchange(recorded_removals_, {});
 }
 
 void DirectoryWriter::submit(WriteOp op) {
@@ -92,8 +75,12 @@ void DirectoryWriter::submit(WriteOp op) {
   has_later_operations_ = true;
   const LogRef ref = std::visit([](const auto& each) { return each.log; }, op);
   const auto found = logs_.find(ref.id);
-  // The log is gone, or this was queued behind a write that failed.
-  if (found == logs_.end()) return;
+  if (found == logs_.end()) {
+    const auto changing = changing_.find(ref.id);
+    if (changing != changing_.end()) changing->second.later_ops.push_back(std::move(op));
+    return;
+  }
+  // The operation may have been queued behind a write that failed.
   const bool dropped = ref.generation < found->second.generation_min;
   if (dropped && !survives_failure(op)) return;
   if (!dropped) found->second.ref = ref;
@@ -191,20 +178,7 @@ void DirectoryWriter::execute(WriterLog&, ReplaceFileOp& op) {
 
 void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
   if (log.restarting) return;  // nothing is left to delete, and the log may begin lower
-  if (const auto snapshot = deferred_.find(op.urgent_snapshot); snapshot != deferred_.end()) {
-    const ByteView content = snapshot->second.content;
-    int attempts = 0;
-    const Status written = write_with_reserve(files_, directory_, content.size(), [&] {
-      ++attempts;
-      return write_urgent_snapshot(files_, snapshot->first, content);
-    });
-    if (attempts > 1) must_refill_reserve_ = true;
-    // If the reserve is used up, the deletion goes on, as it frees space, and a checkpoint writes
-    // the snapshot.
-    if (!written && written.error().code != ErrorCode::kNoSpace) return fence(written.error());
-    // A running checkpoint may still write an older snapshot of the same name over this one.
-    if (written && !is_checkpoint_running_) deferred_.erase(snapshot);
-  }
+  if (!op.urgent_snapshot.empty()) log.urgent_snapshot = op.urgent_snapshot;
   log.log_start = std::max(log.log_start, op.log_start);
   log.pending.starts.push_back({op.log.id, log.log_start});
   want_round(op.log.id, log, log.ref);  // not the operation's, which may be of an older generation
@@ -242,10 +216,30 @@ void DirectoryWriter::execute(WriterLog& log, RestartOp& op) {
 }
 
 /// A log that has more segments to delete requests another round, after which deletion continues.
-void DirectoryWriter::change_files() {
-  if (!quiet() || fenced_ || !check(file_changes_.apply(events_))) return;
+void DirectoryWriter::delete_files() {
+  if (!quiet() || fenced_ || !check(file_changes_.apply_deletions())) return;
   for (const DeleteSegmentsOp& op : file_changes_.deletions()) waiting_.insert(op.log.id);
   if (must_refill_reserve_) must_refill_reserve_ = !refill_reserve(files_, directory_);
+}
+
+std::unique_ptr<FileChangeBatch> DirectoryWriter::start_file_changes() {
+  if (!quiet() || fenced_ || !file_changes_.is_batch_due()) return nullptr;
+  has_later_operations_ = true;
+  auto batch = file_changes_.start_batch();
+  for (const FileChangeBatch::Part& part : batch->parts())
+    changing_[part.id].wants_round = waiting_.erase(part.id) > 0;
+  return batch;
+}
+
+void DirectoryWriter::finish_file_changes(std::unique_ptr<FileChangeBatch> batch) {
+  std::vector<WriterEvent> events;
+  if (check(file_changes_.finish_batch(*batch, events)) && !fenced_)
+    std::ranges::move(events, std::back_inserter(events_));
+  for (auto& [id, changing] : std::exchange(changing_, {})) {
+    if (changing.wants_round) waiting_.insert(id);
+    for (WriteOp& op : changing.later_ops) submit(std::move(op));
+  }
+  delete_files();
 }
 
 bool DirectoryWriter::wants_checkpoint() const {
@@ -256,22 +250,22 @@ bool DirectoryWriter::wants_checkpoint() const {
   if (journal_full_ || file_changes_.lacks_space()) return true;
   if (low && journal_.fill() > kUrgentCheckpointFill) return true;
   return (checkpoint_awaited_ || low || much || deferred_.size() > kDeferredFilesMax) &&
-         !has_restart_backlog();
+         !has_shrinking_backlog();
 }
 
-bool DirectoryWriter::has_restart_backlog() const {
-  const auto restarts = std::ranges::count_if(
-      waiting_, [&](const TopicPartitionId& id) { return logs_.at(id).restart.has_value(); });
-  return static_cast<std::size_t>(restarts) > kRestartsPerRoundMax;
+bool DirectoryWriter::has_shrinking_backlog() const {
+  const auto count = std::ranges::count_if(
+      waiting_, [&](const TopicPartitionId& id) { return logs_.at(id).is_shrinking(); });
+  return std::cmp_greater(count, kShrinkingLogsMax);
 }
 
 std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
-  if (is_checkpoint_running_ || fenced_) return nullptr;
+  if (is_checkpoint_running_ || !changing_.empty() || fenced_) return nullptr;
   is_checkpoint_running_ = true;
   bytes_checkpointed_ = counters_.bytes_written;
   releasable_filling_ =
       file_changes_.needs_journal() ? std::nullopt : std::optional(journal_.filling());
-  has_later_operations_ = is_round_running_ || !waiting_.empty();
+  has_later_operations_ = is_round_running_ || !waiting_.empty() || !unrecorded_removals_.empty();
   has_released_journal_ = checkpoint_awaited_ = false;
   const bool may_borrow = std::exchange(may_borrow_space_, false);
   DeferredFiles taken = std::exchange(deferred_, {});
@@ -281,6 +275,7 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
       deferred_[path] = {.content = file.content, .is_in_checkpoint = true};
   }
   return std::make_unique<Checkpoint>(files_, logs_, std::move(taken),
+                                      offset_checkpoints_.for_checkpoint(),
                                       may_borrow ? directory_ : "");
 }
 
@@ -289,7 +284,8 @@ void DirectoryWriter::finish_checkpoint(std::unique_ptr<Checkpoint> checkpoint) 
   ++counters_.checkpoints;
   std::erase_if(deferred_, [](const auto& each) { return each.second.is_in_checkpoint; });
   complete_checkpoint(*checkpoint);
-  change_files();
+  file_changes_.allow_retry();
+  delete_files();
 }
 
 /// After a lack of space the journal keeps its records, and the next checkpoint tries again.
@@ -299,9 +295,11 @@ void DirectoryWriter::complete_checkpoint(Checkpoint& checkpoint) {
     return checkpoint.restore(logs_, deferred_);
   }
   checkpoint.complete(logs_, events_);
-  const Status written = offset_checkpoints_.write_all();
+  const Status& written = checkpoint.offsets_status();
   if (!written && written.error().code == ErrorCode::kNoSpace) return;
-  if (!check(written) || !releasable_filling_) return;
+  if (!check(written)) return;
+  offset_checkpoints_.on_written(checkpoint.offsets());
+  if (!releasable_filling_) return;
   journal_.release_before(*releasable_filling_);
   has_released_journal_ = true;
   journal_full_ = false;
@@ -313,7 +311,8 @@ void DirectoryWriter::want_round(const TopicPartitionId& id, WriterLog& log, con
 }
 
 bool DirectoryWriter::idle() const {
-  return waiting_.empty() && !is_round_running_ && !is_checkpoint_running_;
+  return quiet() && waiting_.empty() && unrecorded_removals_.empty() &&
+         !file_changes_.is_batch_due();
 }
 
 void DirectoryWriter::fence(const Error& error) {

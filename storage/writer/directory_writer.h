@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -37,6 +38,9 @@ inline constexpr std::uint64_t kWriteBackBytes = 1 << 20;
 /// until then the index files of what was written wait, and recovery would read it all. A larger
 /// journal raises it to its own size.
 inline constexpr std::uint64_t kCheckpointEveryBytes = 256 << 20;
+
+/// Removed logs that one round records. They fit into the smallest journal beside its appends.
+inline constexpr std::size_t kRemovedLogsPerRoundMax = 1024;
 
 /// A log as its directory's writer knows it from the start.
 struct OpenLog {
@@ -76,13 +80,15 @@ struct WriterCounters {
 /// Invariants:
 ///  1. LogDurable(end) is reported only after everything below `end` is synced, in the segment or
 ///     the journal, and a journal record that names `end` is synced too.
-///  2. At most one round and one checkpoint run at a time. The thread of a running round has the
-///     journal: wants_checkpoint, start_checkpoint and finish_checkpoint wait for finish_round.
+///  2. At most one round runs at a time, and beside it one checkpoint or one batch of file changes.
+///     The thread of a running round has the journal: wants_checkpoint, start_checkpoint and
+///     finish_checkpoint wait for finish_round.
 ///  3. A truncation or restart is in the journal before a file changes, and LogTruncated is
 ///     reported when all files have changed. The journal keeps it until then.
 ///  4. The file of high watermarks never names more than was committed: it comes down before what
 ///     lies below can be written again.
 ///  5. After a failure that is not lack of space nothing is written or reported as done any more.
+///  6. No call here syncs: only rounds, checkpoints and batches do.
 class DirectoryWriter {
  public:
   DirectoryWriter(FileSystem& files, std::string directory, Journal journal,
@@ -92,43 +98,48 @@ class DirectoryWriter {
   DirectoryWriter& operator=(const DirectoryWriter&) = delete;
 
   void add_log(const OpenLog& log);
-  /// Later operations of this log are dropped. Its files are no longer touched once quiet(): rename
-  /// or remove its directory only then, or a round or checkpoint that is running misses them, and
-  /// the directory is fenced.
+  /// Later operations of this log are dropped, and its files are no longer touched. A round records
+  /// that what the journal has of it is not of a log that comes in its place: a replica that left
+  /// may return. Requires: quiet().
   void remove_log(const TopicPartitionId& id);
-  /// Makes durable that what the journal has of a removed log is not of one that comes in its
-  /// place: a replica that left may return. Blocks for a sync. False when the journal has no room:
-  /// try again after the next checkpoint. Requires: quiet().
-  bool note_removed(const TopicPartitionId& id);
+  /// The removed logs whose directories may be deleted now, and which may be added again then.
+  std::vector<TopicPartitionId> take_removed_logs();
 
-  /// Writes to the page cache at once; syncs nothing but DeleteSegmentsOp::urgent_snapshot.
+  /// Writes to the page cache at once, unless a batch of file changes has the log.
   void submit(WriteOp op);
 
   /// Sets whether appends use much of the disk's bandwidth. See kScarceFileSyncsMax.
   void set_bandwidth_scarce(bool is_scarce) { is_bandwidth_scarce_ = is_scarce; }
 
   /// A round for everything submitted since the last, or nothing: none is needed, one is running,
-  /// or the journal waits for a checkpoint (see wants_checkpoint). Restarts beyond
-  /// kRestartsPerRoundMax are left for later rounds.
+  /// or the journal waits for a checkpoint (see wants_checkpoint). Truncations and restarts beyond
+  /// kShrinkingLogsMax are left for later rounds.
   std::unique_ptr<CommitRound> start_round();
   void finish_round(std::unique_ptr<CommitRound> round);
 
+  /// The truncations, restarts and replacements that rounds have recorded; they come before a
+  /// checkpoint. Nothing if none is due, or the writer is not quiet().
+  std::unique_ptr<FileChangeBatch> start_file_changes();
+  void finish_file_changes(std::unique_ptr<FileChangeBatch> batch);
+
   /// True when journal space runs low, kCheckpointEveryBytes were written or somebody waits for a
-  /// segment to be saved: begin a checkpoint now. A checkpoint blocks restarts, so it waits for a
-  /// backlog of them unless the journal or a pending file change needs space.
+  /// segment to be saved: begin a checkpoint now. A checkpoint blocks truncations and restarts, so
+  /// it waits for a backlog of them unless the journal or a pending file change needs space.
   [[nodiscard]] bool wants_checkpoint() const;
   /// Whether small files, such as the indexes of a full segment, wait for one.
   [[nodiscard]] bool has_deferred_files() const { return !deferred_.empty(); }
-  /// Nothing when one is running or the directory is fenced.
+  /// Nothing when one or a batch of file changes is running, or the directory is fenced.
   std::unique_ptr<Checkpoint> start_checkpoint();
   void finish_checkpoint(std::unique_ptr<Checkpoint> checkpoint);
 
   /// What happened since the last call, in order.
   std::vector<WriterEvent> take_events() { return std::exchange(events_, {}); }
 
-  /// Neither a round nor a checkpoint is running: nobody else has files of this directory in hand.
-  [[nodiscard]] bool quiet() const { return !is_round_running_ && !is_checkpoint_running_; }
-  /// No operation waits for a round, and none is running.
+  /// No round, checkpoint or batch is running: nobody else has files of this directory in hand.
+  [[nodiscard]] bool quiet() const {
+    return !is_round_running_ && !is_checkpoint_running_ && changing_.empty();
+  }
+  /// The writer is quiet(), and no operation waits for a round or a batch.
   [[nodiscard]] bool idle() const;
   /// Whether the last checkpoint has saved everything, so that a start would not need the journal.
   [[nodiscard]] bool is_checkpointed() const {
@@ -140,6 +151,12 @@ class DirectoryWriter {
  private:
   struct RoundLog;
   class Round;
+  struct Admission;
+  /// A log that the running batch of file changes owns.
+  struct ChangingLog {
+    bool wants_round = false;
+    std::vector<WriteOp> later_ops = {};
+  };
 
   void execute(WriterLog& log, CreateSegmentOp& op);
   void execute(WriterLog& log, AppendOp& op);
@@ -154,8 +171,11 @@ class DirectoryWriter {
 
   static void maybe_start_write_back(const TopicPartitionId& id, WriterSegment& segment);
   void write_failed(WriterLog& log, const AppendOp& op, const Error& error);
-  void change_files();
-  [[nodiscard]] bool has_restart_backlog() const;
+  void delete_files();
+  [[nodiscard]] bool has_shrinking_backlog() const;
+  [[nodiscard]] bool admits(const WriterLog& log, Admission& admission) const;
+  void take_urgent_snapshot(const WriterLog& log, Round& round) const;
+  void take_removals(Round& round) const;
   void want_round(const TopicPartitionId& id, WriterLog& log, const LogRef& ref);
   void take_everything(const TopicPartitionId& id, WriterLog& log, Round& round);
   void give_back(Round& round);
@@ -167,7 +187,10 @@ class DirectoryWriter {
   const std::string directory_;
   Journal journal_;
   WriterLogs logs_;
-  std::set<TopicPartitionId> waiting_;  // logs that want a round
+  std::set<TopicPartitionId> waiting_;                // logs that want a round
+  std::map<TopicPartitionId, ChangingLog> changing_;  // these are not in logs_
+  std::deque<TopicPartitionId> unrecorded_removals_;
+  std::vector<TopicPartitionId> recorded_removals_;
   DeferredFiles deferred_;
   OffsetCheckpoints offset_checkpoints_;
   PendingFileChanges file_changes_;

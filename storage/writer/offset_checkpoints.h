@@ -1,36 +1,55 @@
 #pragma once
 
-#include <set>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "storage/checkpoint_file.h"
 #include "storage/writer/writer_log.h"
 
 namespace millrace::storage {
 
-/// Writes the three files of a log directory that have an offset for each log: recovery points, log
-/// starts and high watermarks (docs/formats/log_directory.md). Every write blocks until it is
-/// durable. Owner: the DirectoryWriter.
+/// New contents for the three files of a log directory that have an offset for each log
+/// (docs/formats/log_directory.md). A file without new content stays as it is.
+struct OffsetFiles {
+  std::string directory;
+  std::optional<PartitionOffsets> recovery_points = std::nullopt;
+  std::optional<PartitionOffsets> log_starts = std::nullopt;
+  std::optional<PartitionOffsets> high_watermarks = std::nullopt;
+
+  /// Blocks until the files are durable. Any thread.
+  [[nodiscard]] Status write(FileSystem& files) const;
+};
+
+/// Decides what the OffsetFiles hold. At most one OffsetFiles is being written at a time, and no
+/// log is removed meanwhile. Owner: the DirectoryWriter.
 ///
-/// Invariant: a log never inherits the high watermark of an earlier replica of its partition.
+/// Invariant: the files never hold more than WriterLog::checkpointed_end and
+/// WriterLog::stored_high_watermark, once the result of lowered() is written.
 class OffsetCheckpoints {
  public:
-  OffsetCheckpoints(FileSystem& files, std::string directory, WriterLogs& logs)
-      : files_(files), directory_(std::move(directory)), logs_(logs) {}
+  OffsetCheckpoints(std::string directory, WriterLogs& logs)
+      : directory_(std::move(directory)), logs_(logs) {}
 
-  Status on_log_added(const TopicPartitionId& id) {
-    return removed_.contains(id) ? write_high_watermarks() : Status();
-  }
-  void on_log_removed(const TopicPartitionId& id) { removed_.insert(id); }
-  /// Skips the high watermarks if none has changed.
-  Status write_all();
-  Status write_high_watermarks();
+  void on_log_removed() { must_write_high_watermarks_ = true; }
+  /// The contents for a checkpoint that begins now, to be written after its syncs.
+  OffsetFiles for_checkpoint();
+
+  /// The log is about to end at `end`.
+  void lower_recovery_point(WriterLog& log, Offset end);
+  void lower_high_watermark(const WriterLog& log, Offset end);
+  /// The files that have to be written before these logs become shorter.
+  OffsetFiles lowered();
+
+  void on_written(const OffsetFiles& written);
 
  private:
-  FileSystem& files_;
+  PartitionOffsets take_high_watermarks();
+
   const std::string directory_;
   WriterLogs& logs_;
-  std::set<TopicPartitionId> removed_;  // logs that the file of high watermarks may still name
+  bool must_write_recovery_points_ = false;
+  bool must_write_high_watermarks_ = false;
 };
 
 }  // namespace millrace::storage

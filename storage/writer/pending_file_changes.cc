@@ -2,28 +2,13 @@
 
 #include <algorithm>
 
-#include "storage/compaction/compaction_state.h"
 #include "storage/compaction/segment_rewrite.h"
-#include "storage/compaction/segment_swap.h"
-#include "storage/producer_state.h"
-#include "storage/segment/sum.h"
-#include "storage/whole_file.h"
-#include "storage/writer/log_restart.h"
 
 namespace millrace::storage {
 
 void PendingFileChanges::on_log_removed(const TopicPartitionId& id) {
   std::erase_if(deletions_, [&](const DeleteSegmentsOp& op) { return op.log.id == id; });
-  std::erase_if(replacements_, [&](const ReplaceSegmentsOp& op) { return op.log.id == id; });
-  std::erase_if(truncations_, [&](const TruncateOp& op) { return op.log.id == id; });
-  std::erase_if(restarts_, [&](const PendingRestart& restart) { return restart.record.id == id; });
-}
-
-Status PendingFileChanges::apply(std::vector<WriterEvent>& events) {
-  RETURN_IF_ERROR(apply_deletions());
-  const Status applied = apply_other_changes(events);
-  lacks_space_ = !applied && applied.error().code == ErrorCode::kNoSpace;
-  return lacks_space_ ? Status() : applied;
+  changes_.erase(id);
 }
 
 Status PendingFileChanges::apply_deletions() {
@@ -32,18 +17,11 @@ Status PendingFileChanges::apply_deletions() {
     WriterLog& log = logs_.at(op.log.id);
     // A truncation, restart or compaction may use the same names again.
     std::size_t unlimited = SIZE_MAX;
-    RETURN_IF_ERROR(remove_segments(log, op, has_other_changes(op.log.id) ? unlimited : budget));
+    RETURN_IF_ERROR(remove_segments(log, op, changes_.contains(op.log.id) ? unlimited : budget));
     if (op.segments.empty() && op.stale_files.empty()) continue;
     deletions_.push_back(std::move(op));
   }
   return {};
-}
-
-bool PendingFileChanges::has_other_changes(const TopicPartitionId& id) const {
-  const auto is_of_log = [&](const auto& op) { return op.log.id == id; };
-  return std::ranges::any_of(replacements_, is_of_log) ||
-         std::ranges::any_of(truncations_, is_of_log) ||
-         std::ranges::any_of(restarts_, is_of_log, &PendingRestart::op);
 }
 
 /// Removes files, the oldest segment first, erases them from `op` and subtracts them from `budget`.
@@ -62,121 +40,47 @@ Status PendingFileChanges::remove_segments(WriterLog& log, DeleteSegmentsOp& op,
   return {};
 }
 
-Status PendingFileChanges::apply_other_changes(std::vector<WriterEvent>& events) {
-  for (; !replacements_.empty(); replacements_.erase(replacements_.begin())) {
-    const ReplaceSegmentsOp& op = replacements_.front();
-    RETURN_IF_ERROR(apply_replacement(logs_.at(op.log.id), op));
-    events.push_back(SegmentsReplaced{op.log, op.segment});
-  }
-  RETURN_IF_ERROR(lower_checkpoints());
-  for (; !truncations_.empty(); truncations_.erase(truncations_.begin())) {
-    const TruncateOp& op = truncations_.front();
-    RETURN_IF_ERROR(apply_truncation(logs_.at(op.log.id), op));
-    events.push_back(LogTruncated{op.log, op.end_offset});
-  }
-  for (; !restarts_.empty(); restarts_.erase(restarts_.begin())) {
-    const PendingRestart& restart = restarts_.front();
-    RETURN_IF_ERROR(apply_restart(logs_.at(restart.op.log.id), restart));
-    events.push_back(LogTruncated{restart.op.log, restart.record.offset});
-  }
-  return {};
-}
-
-/// The checkpoint files must never hold an offset beyond the end of a log. For a log that restarts,
-/// the journal records how far it is checkpointed.
-Status PendingFileChanges::lower_checkpoints() {
-  bool ends_too_high = lacks_space_;  // lowered in memory, perhaps not in the file
-  bool high_watermarks_too_high = false;
-  const auto lower = [&](const TopicPartitionId& id, Offset end, bool is_restart) {
-    WriterLog& log = logs_.at(id);
-    high_watermarks_too_high = high_watermarks_too_high || log.stored_high_watermark > end;
-    if (is_restart || log.checkpointed_end <= end) return;
-    log.checkpointed_end = end;
-    ends_too_high = true;
-  };
-  for (const TruncateOp& op : truncations_) lower(op.log.id, op.end_offset, false);
-  for (const PendingRestart& restart : restarts_)
-    lower(restart.record.id, restart.record.offset, true);
-  if (ends_too_high) return checkpoints_.write_all();
-  return high_watermarks_too_high ? checkpoints_.write_high_watermarks() : Status();
-}
-
-Status PendingFileChanges::apply_truncation(WriterLog& log, const TruncateOp& op) {
-  ASSIGN_OR_RETURN(WriterSegment* const state, log.open_segment(files_, op.segment));
-  // The last segment first: whatever a crash leaves has no hole.
-  for (auto files = op.removed.rbegin(); files != op.removed.rend(); ++files) {
-    for (const char* suffix : kRemovalOrder) RETURN_IF_ERROR(discard((*files)->path(suffix)));
-    log.segments.erase((*files)->base_offset);
-  }
-  for (const char* suffix : {".index", ".timeindex"})
-    RETURN_IF_ERROR(discard(op.segment->path(suffix)));
-  for (const std::string& path : op.stale_files) RETURN_IF_ERROR(discard(path));
-  state->sealed_at.reset();
-  state->written_to = op.size;
-  state->write_back_to = std::min(state->write_back_to, op.size);
-  state->unsynced = true;
-  RETURN_IF_ERROR(op.segment->log->truncate(op.size));
-  RETURN_IF_ERROR(op.segment->log->sync());
-  RETURN_IF_ERROR(truncate_checksums(*state, op.size));
-  const std::string epochs = log.directory + "/leader-epoch-checkpoint";
-  deferred_.erase(epochs);
-  RETURN_IF_ERROR(replace_whole_file(files_, epochs, op.epoch_cache));
-  if (!op.compaction_state.empty()) {
-    const std::string state = log.directory + "/" + kCompactionFile;
-    deferred_.erase(state);
-    RETURN_IF_ERROR(replace_whole_file(files_, state, op.compaction_state));
-  }
-  return files_.sync_directory(log.directory);
-}
-
-Status PendingFileChanges::apply_replacement(WriterLog& log, const ReplaceSegmentsOp& op) {
-  for (const auto& files : op.replaced) {
-    log.segments.erase(files->base_offset);
-    for (const char* suffix : kSegmentSuffixes) deferred_.erase(files->path(suffix));
-  }
-  const Offset base = op.segment->base_offset;
-  RETURN_IF_ERROR(
-      swap_segments(files_, log.directory, {op.log.id, base, op.end, op.number, op.marks}));
-  ASSIGN_OR_RETURN(op.segment->log, files_.open(op.segment->path(".log"), OpenMode::kReadWrite));
-  log.segments[base].files = op.segment;
-  return {};
-}
-
-Status PendingFileChanges::truncate_checksums(WriterSegment& segment, std::uint64_t size) {
-  std::erase_if(segment.unsaved_sums,
-                [&](const SumEntry& entry) { return entry.position >= size; });
-  const std::string path = segment.files->path(".sum");
-  if (size == 0) return discard(path);  // not read: it may be the corrupt file
-  ASSIGN_OR_RETURN(const auto bytes, read_whole_file(files_, path));
-  if (!bytes) return {};
-  auto entries = decode_sums(*bytes);
-  const auto before = entries.size();
-  std::erase_if(entries, [&](const SumEntry& entry) { return entry.position >= size; });
-  if (entries.size() == before) return {};
-  ASSIGN_OR_RETURN(const auto file, files_.open(path, OpenMode::kReadWrite));
-  RETURN_IF_ERROR(file->truncate(entries.size() * kSumEntryBytes));
-  return file->sync();
-}
-
-Status PendingFileChanges::apply_restart(WriterLog& log, const PendingRestart& restart) {
-  // First, so that no checkpoint looks for files that are gone when this has to be done again.
-  erase_directory(deferred_, log.directory);
-  log.segments.clear();
-  log.new_files = log.directory_unsynced = false;
-  const Offset offset = restart.record.offset;
-  log.written_end = log.durable_end = log.log_start = log.checkpointed_end = offset;
-  RETURN_IF_ERROR(restart_files(files_, log.directory, restart.record, deleted_files_));
-  if (const auto& snapshot = restart.op.producer_snapshot; !snapshot.empty())
-    RETURN_IF_ERROR(replace_whole_file(files_, snapshot_path(log.directory, offset), snapshot));
-  RETURN_IF_ERROR(log.open_segment(files_, restart.op.segment));
-  log.restarting = log.restart.has_value();  // another one may wait for its round
-  return {};
-}
-
 /// Removes a file that may exist, or may wait to be written.
 Status PendingFileChanges::discard(const std::string& path) {
   deferred_.erase(path);
   return deleted_files_.remove(path);
+}
+
+std::unique_ptr<FileChangeBatch> PendingFileChanges::start_batch() {
+  for (const auto& [id, changes] : changes_) lower_offsets(logs_.at(id), changes);
+  OffsetFiles offsets = checkpoints_.lowered();
+  std::vector<FileChangeBatch::Part> parts;
+  for (auto& [id, changes] : std::exchange(changes_, {})) {
+    WriterLog log = std::move(logs_.extract(id).mapped());
+    DeferredFiles deferred = extract_directory(deferred_, log.directory);
+    parts.push_back({id, std::move(log), std::move(deferred), std::move(changes)});
+  }
+  return std::make_unique<FileChangeBatch>(files_, deleted_files_, std::move(offsets),
+                                           std::move(parts));
+}
+
+/// The offset files must never hold an offset beyond the end of a log. For a log that restarts,
+/// the journal records how far it is checkpointed.
+void PendingFileChanges::lower_offsets(WriterLog& log, const LogFileChanges& changes) {
+  for (const TruncateOp& op : changes.truncations) {
+    checkpoints_.lower_recovery_point(log, op.end_offset);
+    checkpoints_.lower_high_watermark(log, op.end_offset);
+  }
+  for (const PendingRestart& restart : changes.restarts)
+    checkpoints_.lower_high_watermark(log, restart.record.offset);
+}
+
+Status PendingFileChanges::finish_batch(FileChangeBatch& batch, std::vector<WriterEvent>& events) {
+  for (FileChangeBatch::Part& part : batch.parts()) {
+    logs_.emplace(part.id, std::move(part.log));
+    deferred_.merge(part.deferred);
+    if (!part.changes.empty()) changes_.emplace(part.id, std::move(part.changes));
+    std::ranges::move(part.events, std::back_inserter(events));
+  }
+  if (batch.has_written_offsets()) checkpoints_.on_written(batch.offsets());
+  lacks_space_ = !batch.status() && batch.status().error().code == ErrorCode::kNoSpace;
+  may_retry_ = false;
+  return lacks_space_ ? Status() : batch.status();
 }
 
 }  // namespace millrace::storage

@@ -5,9 +5,6 @@
 namespace millrace::storage {
 namespace {
 
-/// What a write may need beyond its bytes, for the file system's own structures.
-constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
-
 std::string reserve_path(const std::string& directory) {
   return directory + "/.reserve";
 }

@@ -20,6 +20,9 @@ inline constexpr std::uint64_t kReserveShare = 32;
 /// Less is of no use.
 inline constexpr std::uint64_t kReserveBytesMin = 1 << 20;
 
+/// What a write may need beyond its bytes, for the file system's own structures.
+inline constexpr std::uint64_t kFileOverheadBytes = 64 << 10;
+
 /// What does not fit is tried again less one part in so many.
 inline constexpr std::uint64_t kReserveStep = 8;
 

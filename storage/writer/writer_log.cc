@@ -44,6 +44,7 @@ void WriterLog::queue_restart(RestartOp op, std::uint64_t restarts_on_disk) {
   pending_bytes = 0;
   dirty.clear();
   deletions.clear();
+  urgent_snapshot.clear();
   replacements.clear();
   truncation.reset();
   flushing = has_memory_writes = false;
@@ -56,8 +57,12 @@ void WriterLog::queue_restart(RestartOp op, std::uint64_t restarts_on_disk) {
   restart = PendingRestart{std::move(op), record};
 }
 
-void erase_directory(DeferredFiles& files, const std::string& directory) {
-  std::erase_if(files, [&](const auto& file) { return file.first.starts_with(directory + "/"); });
+DeferredFiles extract_directory(DeferredFiles& files, const std::string& directory) {
+  const std::string prefix = directory + "/";
+  DeferredFiles extracted;
+  for (auto at = files.lower_bound(prefix); at != files.end() && at->first.starts_with(prefix);)
+    extracted.insert(files.extract(at++));
+  return extracted;
 }
 
 }  // namespace millrace::storage

@@ -48,11 +48,14 @@ struct WriterLog {
   LogRef ref;
   std::vector<Offset> dirty;  // segments with bytes that a round has to make durable
   std::vector<DeleteSegmentsOp> deletions;
+  std::string urgent_snapshot;  // of the last deletion that has one
   std::vector<ReplaceSegmentsOp> replacements;
   std::optional<TruncateOp> truncation;
   std::optional<PendingRestart> restart;
   bool restarting = false;  // until its files have changed, nothing else is done for the log
 
+  /// Whether the next round makes the log shorter. The log takes no appends meanwhile.
+  [[nodiscard]] bool is_shrinking() const { return truncation || restart; }
   /// Adds the segment if it is new, and opens its file if that is not open.
   Result<WriterSegment*> open_segment(FileSystem& file_system,
                                       const std::shared_ptr<SegmentFiles>& files);
@@ -72,6 +75,7 @@ struct DeferredFile {
 /// Small files by their paths, which the next checkpoint writes.
 using DeferredFiles = std::map<std::string, DeferredFile>;
 
-void erase_directory(DeferredFiles& files, const std::string& directory);
+/// Removes the files in `directory` from `files`, and returns them.
+DeferredFiles extract_directory(DeferredFiles& files, const std::string& directory);
 
 }  // namespace millrace::storage

@@ -29,6 +29,13 @@ sim::DiskFaults draw_faults(Random& random) {
           static_cast<std::uint32_t>(random.below(1000))};
 }
 
+/// A sync in the writer's turn would stop the appends of all logs.
+void without_syncs(const sim::SimFileSystem& disk, const std::function<void()>& turn) {
+  const std::uint64_t syncs = disk.syncs;
+  turn();
+  if (disk.syncs != syncs) throw Violation{"the writer has synced in its turn"};
+}
+
 }  // namespace
 
 std::string_view name_of(Mutant mutant) {
@@ -103,6 +110,7 @@ Totals World::run(int operations, int cuts) {
 void World::settle() {
   for (int i = 0; i < 100 && (round_ || checkpoint_ || !writer_->idle()); ++i) {
     if (checkpoint_) start_or_finish_checkpoint();
+    start_or_finish_file_changes();
     start_or_finish_round();
     if (!round_ && writer_->wants_checkpoint()) checkpoint_ = writer_->start_checkpoint();
     deliver();
@@ -128,6 +136,8 @@ void World::stop() {
   for (auto& partition : partitions_) partition.log.reset();
   round_.reset();
   checkpoint_.reset();
+  batch_.reset();
+  leaving_.clear();
   writer_.reset();
   directory_.reset();
   disk_.power_cut();
@@ -194,6 +204,7 @@ void World::step() {
   } else if (Partition* partition = pick()) {
     partition->log->flush();
   }
+  if (random_.chance(1, 3)) start_or_finish_file_changes();
   if (random_.chance(1, 4)) note_high_watermark();
   for (auto& partition : partitions_) pump_log(partition);
   deliver();
@@ -234,11 +245,12 @@ void World::append() {
 void World::pump_log(Partition& partition) {
   for (WriteOp& op : merge_appends(partition.log->take_ops())) {
     trace(&partition, fmt::format("writes {}", describe(op)));
-    writer_->submit(std::move(op));
+    without_syncs(disk_, [&] { writer_->submit(std::move(op)); });
   }
 }
 
 void World::deliver() {
+  delete_removed();
   for (const WriterEvent& event : writer_->take_events()) apply(event);
   for (const Partition& partition : partitions_) partition.log->check_invariants();
 }
@@ -277,7 +289,7 @@ void World::start_or_finish_round() {
   if (round_) {
     trace(nullptr, "round runs");
     round_->run(run_in_order);
-    writer_->finish_round(std::move(round_));
+    without_syncs(disk_, [&] { writer_->finish_round(std::move(round_)); });
     return;
   }
   writer_->set_bandwidth_scarce(writer_->counters().rounds % 4 == 3);
@@ -290,13 +302,27 @@ void World::start_or_finish_checkpoint() {
   if (checkpoint_) {
     trace(nullptr, "checkpoint runs");
     checkpoint_->run(run_in_order);
-    writer_->finish_checkpoint(std::move(checkpoint_));
+    without_syncs(disk_, [&] { writer_->finish_checkpoint(std::move(checkpoint_)); });
     return;
   }
   checkpoint_ = writer_->start_checkpoint();
   trace(nullptr, "checkpoint starts");
   if (checkpoint_ && mutant_ == Mutant::kJournalReusedEarly) {
     writer_->finish_checkpoint(std::move(checkpoint_));
+  }
+}
+
+/// Rounds, operations and power cuts fall before and after the batch has changed the files.
+void World::start_or_finish_file_changes() {
+  if (!batch_) {
+    without_syncs(disk_, [&] { batch_ = writer_->start_file_changes(); });
+    has_batch_run_ = false;
+    if (batch_) trace(nullptr, "file changes start");
+  } else if (!std::exchange(has_batch_run_, true)) {
+    trace(nullptr, "file changes run");
+    batch_->run(run_in_order);
+  } else {
+    without_syncs(disk_, [&] { writer_->finish_file_changes(std::move(batch_)); });
   }
 }
 
@@ -322,7 +348,10 @@ std::optional<AssignedPartition> World::draw_partition() {
   const bool is_taken = std::any_of(partitions_.begin(), partitions_.end(), [&](const auto& each) {
     return each.model.partition.directory_name() == partition.directory_name();
   });
-  if (is_taken) return std::nullopt;
+  const bool is_leaving = std::ranges::any_of(leaving_, [&](const AssignedPartition& each) {
+    return each.directory_name() == partition.directory_name();
+  });
+  if (is_taken || is_leaving) return std::nullopt;
   partition.created_at = ++metadata_offset_;
   return partition;
 }
@@ -349,17 +378,20 @@ void World::create_partition() {
 }
 
 void World::delete_partition() {
-  if (partitions_.size() < 2 || round_ || checkpoint_) return;
+  if (partitions_.size() < 2 || !writer_->quiet()) return;
   const auto at = static_cast<std::size_t>(random_.below(partitions_.size()));
-  const TopicPartitionId id = partitions_[at].model.partition.id;
-  writer_->remove_log(id);
-  while (!writer_->note_removed(id)) {
-    start_or_finish_checkpoint();
-    start_or_finish_checkpoint();
-  }
-  removed_ = partitions_[at].model.partition;
-  must(directory_->delete_partition(id), "delete a partition");
+  leaving_.push_back(partitions_[at].model.partition);
+  writer_->remove_log(leaving_.back().id);
   partitions_.erase(partitions_.begin() + static_cast<std::ptrdiff_t>(at));
+}
+
+void World::delete_removed() {
+  const auto ids = writer_->take_removed_logs();
+  if (ids.empty()) return;
+  must(directory_->delete_partitions(ids), "delete partitions");
+  const auto deleted_end = leaving_.begin() + std::ssize(ids);
+  removed_ = *(deleted_end - 1);
+  leaving_.erase(leaving_.begin(), deleted_end);
 }
 
 void World::cut_and_recover() {

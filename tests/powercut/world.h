@@ -98,11 +98,13 @@ class World {
   void pump_writer();
   void start_or_finish_round();
   void start_or_finish_checkpoint();
+  void start_or_finish_file_changes();
   void truncate();
   void delete_records();
   std::optional<storage::AssignedPartition> draw_partition();
   void create_partition();
   void delete_partition();
+  void delete_removed();
   void deliver();
   void apply(const storage::WriterEvent& event);
 
@@ -132,7 +134,10 @@ class World {
   std::unique_ptr<storage::DirectoryWriter> writer_;
   std::unique_ptr<storage::CommitRound> round_;
   std::unique_ptr<storage::Checkpoint> checkpoint_;
+  std::unique_ptr<storage::FileChangeBatch> batch_;
+  bool has_batch_run_ = false;
   std::vector<Partition> partitions_;
+  std::vector<storage::AssignedPartition> leaving_;    // until their directories are deleted
   std::optional<storage::AssignedPartition> removed_;  // the last one that was deleted
   std::int64_t metadata_offset_ = 0;
   std::int64_t now_ms_ = 1'700'000'000'000;

@@ -2,6 +2,7 @@
 
 #include "proto/kafka/records/batch_builder.h"
 #include "storage/journal_redo.h"
+#include "tests/support/file_changes.h"
 
 namespace millrace::sim {
 
@@ -124,6 +125,7 @@ void LogDriver::commit() {
   while (auto round = writer_->start_round()) {
     round->run(run_in_order);
     writer_->finish_round(std::move(round));
+    apply_file_changes(*writer_);
     write();
   }
 }
@@ -134,6 +136,7 @@ void LogDriver::checkpoint() {
   CHECK(checkpoint != nullptr);
   checkpoint->run(run_in_order);
   writer_->finish_checkpoint(std::move(checkpoint));
+  apply_file_changes(*writer_);
   deliver();
 }
 

@@ -205,6 +205,7 @@ std::shared_ptr<SimFileSystem::Inode> SimFileSystem::find(const std::string& pat
 }
 
 Status SimFileSystem::count_call(DiskCall call, const char* what, const std::string& path) {
+  if (call == DiskCall::kSync) ++syncs;
   ++calls_;
   if (!failure_ || (failure_->only && *failure_->only != call)) return {};
   if (failure_->calls_left > 0) {

@@ -86,6 +86,7 @@ class SimFileSystem final : public storage::FileSystem {
   [[nodiscard]] std::uint64_t size_of(const std::string& path) const;
 
   std::uint64_t bytes_read = 0;
+  std::uint64_t syncs = 0;  // of files and directories
   /// What File::start_read asked for: position and bytes.
   std::vector<std::pair<std::uint64_t, std::uint64_t>> started_reads;
   /// The same of File::start_write_back.

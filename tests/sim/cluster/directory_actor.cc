@@ -123,15 +123,8 @@ void DirectoryActor::release_partition(const TopicPartitionId& id) {
   if (!held_.empty() || !writer_->quiet())
     return exits_.post(Duration(1'000'000), [this, id] { release_partition(id); });
   writer_->remove_log(id);
-  if (!writer_->note_removed(id)) {
-    work();
-    return exits_.post(Duration(1'000'000), [this, id] { release_partition(id); });
-  }
-  // If the disk fails, the directory stays. That is harmless: a returning replica finds an old log.
-  (void)directory_->delete_partition(id);
-  (void)directory_->remove_deleted();
-  open_.erase(id);
-  lost_.erase(id);
+  deliver();
+  work();
 }
 
 Status DirectoryActor::mark_clean() {
@@ -168,16 +161,26 @@ void DirectoryActor::write(storage::WriteOp op) {
 void DirectoryActor::deliver() {
   auto events = writer_->take_events();
   if (!events.empty()) exits_.deliver(std::move(events));
+  const auto removed = writer_->take_removed_logs();
+  if (removed.empty()) return;
+  // If the disk fails, a directory stays. That is harmless: a returning replica finds an old log.
+  (void)directory_->delete_partitions(removed);
+  (void)directory_->remove_deleted();
+  for (const TopicPartitionId& id : removed) {
+    open_.erase(id);
+    lost_.erase(id);
+  }
 }
 
 /// What the writer's thread does in one turn.
 void DirectoryActor::work() {
   if (round_out_) return;
-  if (checkpoint_done_) {
-    writer_->finish_checkpoint(std::move(checkpoint_done_));
-    checkpoint_out_ = false;
+  if (finish_job_) {
+    std::exchange(finish_job_, nullptr)();
+    job_out_ = false;
   }
-  if (!checkpoint_out_ && (writer_->wants_checkpoint() || rounds_ >= kRoundsPerCheckpoint))
+  if (!job_out_ && !begin_file_changes() &&
+      (writer_->wants_checkpoint() || rounds_ >= kRoundsPerCheckpoint))
     begin_checkpoint();
   auto round = writer_->start_round();
   deliver();
@@ -204,15 +207,28 @@ void DirectoryActor::run_round(Duration delay,
   });
 }
 
+bool DirectoryActor::begin_file_changes() {
+  auto batch = writer_->start_file_changes();
+  if (!batch) return false;
+  job_out_ = true;
+  auto out = std::make_shared<std::unique_ptr<storage::FileChangeBatch>>(std::move(batch));
+  exits_.post(2 * sync_time(), [this, out] {
+    (*out)->run(run_all);
+    finish_job_ = [this, out] { writer_->finish_file_changes(std::move(*out)); };
+    work();
+  });
+  return true;
+}
+
 void DirectoryActor::begin_checkpoint() {
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
   rounds_ = 0;
-  checkpoint_out_ = true;
+  job_out_ = true;
   auto out = std::make_shared<std::unique_ptr<storage::Checkpoint>>(std::move(checkpoint));
   exits_.post(4 * sync_time(), [this, out] {
     (*out)->run(run_all);
-    checkpoint_done_ = std::move(*out);
+    finish_job_ = [this, out] { writer_->finish_checkpoint(std::move(*out)); };
     work();
   });
 }

@@ -69,7 +69,7 @@ class DirectoryActor {
   void hang(Duration time);
   /// Stands for the real writer's timer.
   void checkpoint_if_idle() {
-    if (!round_out_ && !checkpoint_out_) begin_checkpoint();
+    if (!round_out_ && !job_out_) begin_checkpoint();
   }
   [[nodiscard]] std::optional<node::PendingDiskOperation> pending_operation() const;
   /// Everything that was written is durable.
@@ -89,6 +89,7 @@ class DirectoryActor {
            std::unique_ptr<storage::Log> log);
   void work();
   void run_round(Duration delay, std::shared_ptr<std::unique_ptr<storage::CommitRound>> round);
+  bool begin_file_changes();
   void begin_checkpoint();
   void deliver();
   Duration sync_time() { return Duration(random_.between(100'000, options_.sync_max->count())); }
@@ -109,8 +110,8 @@ class DirectoryActor {
   std::vector<storage::WriteOp> held_;  // delayed by the hang, since held_since_
   MonotonicTime held_since_;
   bool round_out_ = false;
-  bool checkpoint_out_ = false;
-  std::unique_ptr<storage::Checkpoint> checkpoint_done_;  // waits until no round is running
+  bool job_out_ = false;              // a checkpoint or a batch of file changes
+  std::function<void()> finish_job_;  // waits until no round is running
 };
 
 }  // namespace millrace::sim

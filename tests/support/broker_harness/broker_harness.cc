@@ -5,6 +5,7 @@
 #include "broker/mirror/mirror_limits.h"
 #include "broker/topic_traits.h"
 #include "storage/recovery.h"
+#include "tests/support/file_changes.h"
 #include "tests/support/free_pace.h"
 
 namespace millrace::sim {
@@ -81,7 +82,7 @@ class BrokerHarness::Ports final : public broker::ShardPorts {
   }
   void release_partition(TopicPartitionId id) override {
     harness_.writer_->remove_log(id);
-    CHECK(harness_.directory_->delete_partition(id) || harness_.lost.contains(id));
+    CHECK(harness_.directory_->delete_partitions({id}) || harness_.lost.contains(id));
     harness_.opened_.erase(id);
     harness_.released_partitions_.insert(id);
   }
@@ -391,12 +392,14 @@ bool BrokerHarness::run_writer() {
       if (auto checkpoint = writer_->start_checkpoint()) {
         checkpoint->run(run_all);
         writer_->finish_checkpoint(std::move(checkpoint));
+        sim::apply_file_changes(*writer_);
         has_worked = true;
       }
     }
     if (auto round = writer_->start_round()) {
       round->run(run_all);
       writer_->finish_round(std::move(round));
+      sim::apply_file_changes(*writer_);
       has_worked = true;
     }
   }

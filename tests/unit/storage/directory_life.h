@@ -6,6 +6,7 @@
 #include "storage/log_directory.h"
 #include "storage/recovery.h"
 #include "tests/support/catch.h"
+#include "tests/support/file_changes.h"
 #include "tests/support/log_driver.h"
 
 namespace millrace::sim {
@@ -68,6 +69,7 @@ class DirectoryLife {
     while (auto round = writer_->start_round()) {
       round->run(storage::run_in_order);
       writer_->finish_round(std::move(round));
+      apply_file_changes(*writer_);
       write();
     }
   }
@@ -77,7 +79,15 @@ class DirectoryLife {
     if (checkpoint == nullptr) return;  // fenced
     checkpoint->run(storage::run_in_order);
     writer_->finish_checkpoint(std::move(checkpoint));
+    apply_file_changes(*writer_);
     write();
+  }
+  /// Gives a deleted partition a new, empty log in the place of its old one.
+  void create_again(const storage::AssignedPartition& partition, std::size_t number = 0) {
+    REQUIRE_OK(directory_->create_partitions({partition}));
+    logs_[number] = recover(partition);
+    writer_->add_log(
+        {partition.id, partition.topic, log(number).directory(), Offset(0), Offset(0)});
   }
   void truncate(Offset end, std::size_t number = 0) {
     storage::Log& log = *logs_[number];

@@ -167,7 +167,7 @@ TEST_CASE("a partition takes over nothing of another one with its name") {
   SECTION("not its recovery point and log start") {
     const std::string other = "1\n1\n" + f.a.id.topic_id.to_string() + " 0 7\n";
     const std::string own = "1\n1\n" + later.id.topic_id.to_string() + " 0 3\n";
-    REQUIRE_OK(directory->delete_partition(f.a.id));
+    REQUIRE_OK(directory->delete_partitions({f.a.id}));
     REQUIRE_OK(directory->create_partitions({later}));
     f.files.power_cut();
     for (const auto& [text, expected] :
@@ -190,7 +190,7 @@ TEST_CASE("a partition takes over nothing of another one with its name") {
   }
   SECTION("and a replica may leave, return and leave again") {
     for (int i = 0; i < 2; ++i) {
-      REQUIRE_OK(directory->delete_partition(f.a.id));
+      REQUIRE_OK(directory->delete_partitions({f.a.id}));
       REQUIRE_OK(directory->create_partitions({f.a}));
     }
     REQUIRE(f.files.list("/d/orders-0")->size() == 1);
@@ -208,7 +208,7 @@ TEST_CASE("a partition of the longest topic name leaves and returns like any oth
   const std::vector<AssignedPartition> both{partition(3, 0), partition(3, 9999)};
   REQUIRE_OK(directory->create_partitions(both));
   for (int i = 0; i < 2; ++i) {
-    for (const auto& each : both) REQUIRE_OK(directory->delete_partition(each.id));
+    REQUIRE_OK(directory->delete_partitions({both[0].id, both[1].id}));
     REQUIRE_OK(directory->create_partitions(both));
   }
   // Gone while the node did not run: both are set aside, side by side, and the name is free.
@@ -228,13 +228,13 @@ TEST_CASE("deletion renames first and frees later") {
   REQUIRE_OK(LogDirectory::format(f.files, "/d", f.identity));
   const auto directory = f.open();
   REQUIRE_OK(directory->materialise({f.a}, 5));
-  REQUIRE_OK(directory->delete_partition(f.a.id));
+  REQUIRE_OK(directory->delete_partitions({f.a.id}));
   REQUIRE_FALSE(*f.files.exists("/d/orders-0"));
   REQUIRE_OK(directory->remove_deleted());
   const auto names = f.files.list("/d");
   REQUIRE_OK(names);
   for (const auto& name : *names) REQUIRE(name.find("-delete") == std::string::npos);
-  REQUIRE_OK(directory->delete_partition(f.a.id));
+  REQUIRE_OK(directory->delete_partitions({f.a.id}));
 }
 
 TEST_CASE("the clean marker holds until something is written again") {

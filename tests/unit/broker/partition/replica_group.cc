@@ -5,6 +5,7 @@
 #include "proto/kafka/records/batch_builder.h"
 #include "storage/journal_redo.h"
 #include "storage/recovery.h"
+#include "tests/support/file_changes.h"
 #include "tests/support/shard_messages.h"
 
 namespace millrace::broker {
@@ -254,6 +255,7 @@ bool ReplicaGroup::run_disk(NodeId id) {
   if (auto round = node.writer->start_round()) {
     round->run(run_all);
     node.writer->finish_round(std::move(round));
+    sim::apply_file_changes(*node.writer);
   }
   WriterReport report{node.writer->take_events()};
   if (report.events.empty()) return false;

@@ -147,8 +147,7 @@ TEST_CASE("new partitions are made, and let go of when deleted") {
     auto from = cluster.image().end_offset();
     cluster.run(create_topic("a", 2));
     const auto first = cluster.image().topic("a")->id;
-    const auto made =
-        life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer);
+    const auto made = life.store->create_new(cluster.image(), cluster.image(), from);
     REQUIRE(made.has_value());
     REQUIRE(count(made->logs) == 2);
     REQUIRE(made->is_complete);
@@ -158,14 +157,11 @@ TEST_CASE("new partitions are made, and let go of when deleted") {
     cluster.run(delete_topic("a"));
     from = cluster.image().end_offset();
     cluster.run(create_topic("a", 2));
-    REQUIRE_FALSE(
-        life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer));
-    life.store->release_partition({first, PartitionIndex(0)}, *life.opened.writer);
-    REQUIRE_FALSE(
-        life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer));
-    life.store->release_partition({first, PartitionIndex(1)}, *life.opened.writer);
-    const auto again =
-        life.store->create_new(cluster.image(), cluster.image(), from, *life.opened.writer);
+    REQUIRE_FALSE(life.store->create_new(cluster.image(), cluster.image(), from));
+    life.store->delete_partitions({{first, PartitionIndex(0)}});
+    REQUIRE_FALSE(life.store->create_new(cluster.image(), cluster.image(), from));
+    life.store->delete_partitions({{first, PartitionIndex(1)}});
+    const auto again = life.store->create_new(cluster.image(), cluster.image(), from);
     REQUIRE(again.has_value());
     REQUIRE(count(again->logs) == 2);
   }
@@ -188,20 +184,22 @@ TEST_CASE("a replica that left and comes back gets an empty directory") {
     return controller::apply_records(before, {controller::PartitionRecord{id, state}}).value();
   };
   Life life(path, cluster);
-  auto& writer = *life.opened.writer;
   const auto gone = moved_to(cluster.image(), {NodeId(2)});
   const auto back = moved_to(*gone, {NodeId(2), NodeId(1)});
   const auto from = gone->end_offset();
 
   // Who has not seen it leave has not let go of it: it stays as it is.
-  const auto same = life.store->create_new(*back, cluster.image(), from, writer);
+  const auto same = life.store->create_new(*back, cluster.image(), from);
   REQUIRE(same.has_value());
   REQUIRE(count(same->logs) == 0);
 
-  REQUIRE_FALSE(life.store->create_new(*back, *gone, from, writer));
+  REQUIRE_FALSE(life.store->create_new(*back, *gone, from));
   std::ofstream(path + "/a-0/old") << "of the replica that left";
-  REQUIRE(life.store->release_partition(id, writer));
-  const auto made = life.store->create_new(*back, *gone, from, writer);
+  life.store->note_released(id);
+  // Also after the shards have seen it return.
+  REQUIRE_FALSE(life.store->create_new(*back, *back, from));
+  life.store->delete_partitions({id});
+  const auto made = life.store->create_new(*back, *gone, from);
   REQUIRE(made.has_value());
   REQUIRE(count(made->logs) == 1);
   REQUIRE_FALSE(fs::exists(path + "/a-0/old"));
@@ -236,9 +234,8 @@ TEST_CASE("partitions without space are made by a later call, and are not lost m
   cluster.run(create_topic("before", 1));
   {
     Life life(path, cluster);
-    auto& writer = *life.opened.writer;
     const auto create = [&](Offset from) {
-      auto made = life.store->create_new(cluster.image(), cluster.image(), from, writer);
+      auto made = life.store->create_new(cluster.image(), cluster.image(), from);
       REQUIRE(made.has_value());
       return std::move(*made);
     };
@@ -264,7 +261,7 @@ TEST_CASE("partitions without space are made by a later call, and are not lost m
     REQUIRE_FALSE(create(from).is_complete);
     const TopicPartitionId gone{cluster.image().topic("c")->id, PartitionIndex(0)};
     cluster.run(delete_topic("c"));
-    life.store->release_partition(gone, writer);
+    life.store->delete_partitions({gone});
     life.files.full = false;
     REQUIRE(create(cluster.image().end_offset()).is_complete);
 

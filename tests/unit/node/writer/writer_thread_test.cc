@@ -94,10 +94,12 @@ struct Node {
     auto core = std::make_unique<storage::DirectoryWriter>(
         *files, path, directory->create_journal(4 << 20, open).value());
     for (const auto& each : open) core->add_log(each);
-    writer = std::make_unique<WriterThread>("writer", std::move(core), pool,
-                                            [this](std::vector<storage::WriterEvent> events) {
-                                              for (auto& event : events) route(std::move(event));
-                                            });
+    writer = std::make_unique<WriterThread>(
+        "writer", std::move(core), pool,
+        [this](std::vector<storage::WriterEvent> events) {
+          for (auto& event : events) route(std::move(event));
+        },
+        [](const std::vector<TopicPartitionId>&) {});
     for (auto& loop : loops) loop.start();
     writer->start();
   }

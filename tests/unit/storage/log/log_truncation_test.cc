@@ -159,6 +159,7 @@ TEST_CASE("log truncation: it waits for a recovery point that a checkpoint could
     life.truncate(Offset(3));
     files.set_capacity(0);
     life.writer().finish_checkpoint(std::move(checkpoint));
+    sim::apply_file_changes(life.writer());
   }
   files.power_cut();
   files.set_capacity(std::nullopt);

@@ -229,8 +229,18 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1, 2, 3}});
     f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {f.segment}, Offset(1), {}, path});
   };
-  SECTION("the snapshot is durable, and no checkpoint writes it again") {
+  const auto run_on_full_disk = [&] {
     delete_records();
+    auto round = f.writer->start_round();
+    f.files.fail_call(0, ErrorCode::kNoSpace);
+    round->run(run_in_order);
+    return round;
+  };
+  SECTION("the snapshot is durable, and no checkpoint writes it again") {
+    const std::uint64_t syncs = f.files.syncs;
+    delete_records();
+    REQUIRE(f.files.syncs == syncs);
+    REQUIRE(f.round());
     REQUIRE_FALSE(f.writer->has_deferred_files());
     f.files.power_cut();
     REQUIRE(f.files.size_of(path) == 3);
@@ -239,6 +249,7 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1, 2}});
     const auto checkpoint = f.writer->start_checkpoint();
     f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {f.segment}, Offset(1), {}, path});
+    REQUIRE(f.round());
     f.files.power_cut();
     REQUIRE(f.files.size_of(path) == 2);
   }
@@ -246,6 +257,7 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     f.writer->submit(ReplaceFileOp{{f.id, 0}, path, {1}});
     auto checkpoint = f.writer->start_checkpoint();
     delete_records();
+    REQUIRE(f.round());
     for (int i = 0; i < 2; ++i) {
       checkpoint->run(run_in_order);
       f.writer->finish_checkpoint(std::move(checkpoint));
@@ -256,16 +268,16 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
   SECTION("it leaves the temporary file of a running checkpoint alone") {
     const auto staged = stage_file(f.files, path, as_bytes("1"));
     delete_records();
+    REQUIRE(f.round());
     REQUIRE_OK(sync_and_rename(f.files, {&staged.value(), 1}));
   }
   SECTION("on a full disk it borrows from the reserve, and refills it after the deletion") {
     f.files.set_capacity(2 * kReserveShare * kReserveBytesMin);
     const std::uint64_t reserved = reserve_space(f.files, "/d", 2 * kReserveBytesMin).value();
-    f.files.fail_call(0, ErrorCode::kNoSpace);
-    delete_records();
-    REQUIRE_FALSE(f.writer->has_deferred_files());
+    auto round = run_on_full_disk();
     REQUIRE(f.files.size_of("/d/.reserve") < reserved);
-    REQUIRE(f.round());
+    f.writer->finish_round(std::move(round));
+    REQUIRE_FALSE(f.writer->has_deferred_files());
     REQUIRE(f.files.size_of("/d/.reserve") == reserved);
     f.files.power_cut();
     REQUIRE(f.files.size_of(path) == 3);
@@ -273,12 +285,11 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
   SECTION("if another file has taken the space, a later round refills the reserve") {
     f.files.set_capacity(2 * kReserveShare * kReserveBytesMin);
     const std::uint64_t reserved = reserve_space(f.files, "/d", 2 * kReserveBytesMin).value();
-    f.files.fail_call(0, ErrorCode::kNoSpace);
-    delete_records();
+    auto round = run_on_full_disk();
     const auto other = f.files.open("/other", OpenMode::kCreateReadWrite).value();
     const auto [total_bytes, free_bytes] = f.files.space("/d").value();
     REQUIRE_OK(other->allocate(0, free_bytes, false));
-    REQUIRE(f.round());
+    f.writer->finish_round(std::move(round));
     REQUIRE(f.files.size_of("/d/.reserve") < reserved);
     f.files.set_capacity(total_bytes + kReserveBytesMin);
     f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {}, Offset(1), {}, {}});
@@ -286,10 +297,8 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
     REQUIRE(f.files.size_of("/d/.reserve") == reserve_goal(f.files, "/d").value());
   }
   SECTION("without space or a reserve, the deletion leaves the snapshot to a checkpoint") {
-    f.files.fail_call(0, ErrorCode::kNoSpace);
-    delete_records();
+    f.writer->finish_round(run_on_full_disk());
     REQUIRE(f.writer->has_deferred_files());
-    REQUIRE(f.round());
     REQUIRE_FALSE(f.writer->fenced());
     REQUIRE_ERROR(f.files.open(f.segment->path(".log"), OpenMode::kReadWrite),
                   ErrorCode::kNotFound);
@@ -297,6 +306,7 @@ TEST_CASE("a deletion writes its urgent snapshot first") {
   SECTION("a failed sync fences the directory, and the segment stays") {
     f.files.fail_call(sim::DiskCall::kSync, 0, ErrorCode::kIo);
     delete_records();
+    REQUIRE(f.round());
     REQUIRE(f.writer->fenced());
     REQUIRE_FALSE(f.round());
     REQUIRE(f.files.size_of(f.segment->path(".log")) == 100);
@@ -324,6 +334,7 @@ TEST_CASE("operations of a removed log are dropped") {
   Fixture f;
   f.writer->submit(f.append(100));
   f.writer->remove_log(f.id);
+  REQUIRE(f.round());  // records the removal
   f.writer->submit(f.append(100));
   REQUIRE_FALSE(f.round());
   REQUIRE(f.files.size_of("/d/t-0/00000000000000000000.log") == 100);
@@ -334,7 +345,9 @@ TEST_CASE("what the journal has of a removed log is not redone in the directory 
   f.writer->submit(f.append(100));
   REQUIRE(f.round());
   f.writer->remove_log(f.id);
-  REQUIRE(f.writer->note_removed(f.id));
+  REQUIRE(f.writer->take_removed_logs().empty());
+  REQUIRE(f.round());
+  REQUIRE(f.writer->take_removed_logs() == std::vector{f.id});
   REQUIRE_OK(f.files.remove_file("/d/t-0/00000000000000000000.log"));
   const auto journal = read_journal(f.files, "/d");
   REQUIRE_OK(journal);
@@ -348,6 +361,25 @@ TEST_CASE("what the journal has of a removed log is not redone in the directory 
   REQUIRE(redone->at(f.id).recorded_end == Offset(0));
   REQUIRE_FALSE(f.files.exists("/d/t-0/00000000000000000000.log").value());
   REQUIRE_FALSE(f.files.exists("/d/t-0/00000000000000000070.log").value());
+}
+
+TEST_CASE("one sync records the removal of many logs") {
+  Fixture f;
+  const std::uint64_t syncs = f.files.syncs;
+  for (std::int32_t index = 0; std::cmp_less_equal(index, kRemovedLogsPerRoundMax); ++index)
+    f.writer->remove_log({f.id.topic_id, PartitionIndex(index)});
+  REQUIRE(f.round());
+  REQUIRE(f.files.syncs == syncs + 1);
+  REQUIRE(f.writer->take_removed_logs().size() == kRemovedLogsPerRoundMax);
+  SECTION("the next round records the rest") {
+    REQUIRE(f.round());
+  }
+  SECTION("a fenced directory returns the rest without a record") {
+    f.files.fail_call(0, ErrorCode::kIo);
+    REQUIRE(f.round());
+    REQUIRE(f.writer->fenced().has_value());
+  }
+  REQUIRE(f.writer->take_removed_logs().size() == 1);
 }
 
 TEST_CASE("files that a checkpoint has in hand are removed after it") {

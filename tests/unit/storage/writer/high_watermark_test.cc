@@ -87,6 +87,28 @@ TEST_CASE("high watermark: is lowered before truncated offsets can be written ag
   REQUIRE(life.log().checkpointed_high_watermark() == Offset(5));
 }
 
+TEST_CASE("high watermark: a replica that returns does not inherit that of the one that left") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  {
+    DirectoryLife life = open(files);
+    append(life, 10);
+    life.log().note_high_watermark(Offset(8));
+    append(life, 1);
+    life.checkpoint();
+    life.writer().remove_log(kPartition.id);
+    life.commit();
+    REQUIRE_OK(life.directory().delete_partitions(life.writer().take_removed_logs()));
+    life.create_again(kPartition);
+    append(life, 10);
+    files.power_cut();
+  }
+  REQUIRE(noted(files) == Offset(8));
+  DirectoryLife life = open(files);
+  REQUIRE(life.log().log_end() == Offset(10));
+  REQUIRE(life.log().checkpointed_high_watermark() == Offset(0));
+}
+
 TEST_CASE("a fully truncated log remembers the markers below its start") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);

@@ -197,6 +197,7 @@ TEST_CASE("restart: one overtakes another, and a truncation") {
     life.write();
     round->run(run_in_order);
     life.writer().finish_round(std::move(round));
+    sim::apply_file_changes(life.writer());
     life.write();
     REQUIRE(log.truncating());  // the operation that completed was superseded
     life.commit();

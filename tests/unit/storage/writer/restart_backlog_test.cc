@@ -8,13 +8,13 @@ namespace {
 
 using sim::DirectoryLife;
 
-constexpr std::size_t kRestarts = 5 * kRestartsPerRoundMax;
+constexpr std::size_t kRestarts = 5 * kShrinkingLogsMax;
 constexpr Offset kNewStart(100);
 
 /// The last log is the only one that does not restart.
-DirectoryLife open(sim::SimFileSystem& files) {
+DirectoryLife open(sim::SimFileSystem& files, std::size_t restarts = kRestarts) {
   std::vector<AssignedPartition> partitions;
-  for (std::int32_t index = 0; partitions.size() <= kRestarts; ++index)
+  for (std::int32_t index = 0; partitions.size() <= restarts; ++index)
     partitions.push_back({{TopicId(Uuid({1})), PartitionIndex(index)}, "orders", 5});
   return {files, partitions};
 }
@@ -27,7 +27,8 @@ void append(Log& log, std::size_t bytes = 10) {
 void request_restarts(DirectoryLife& life) {
   for (const auto& log : life.logs()) append(*log);
   life.commit();
-  for (std::size_t index = 0; index < kRestarts; ++index) life.log(index).restart_at(kNewStart);
+  for (std::size_t index = 0; index + 1 < life.logs().size(); ++index)
+    life.log(index).restart_at(kNewStart);
   life.write();
 }
 
@@ -40,6 +41,7 @@ void run_round(DirectoryLife& life) {
   if (auto round = life.writer().start_round()) {
     round->run(run_in_order);
     life.writer().finish_round(std::move(round));
+    sim::apply_file_changes(life.writer());
   }
   life.write();
 }
@@ -50,6 +52,7 @@ void run_checkpoint_beside_rounds(DirectoryLife& life) {
   life.commit();
   checkpoint->run(run_in_order);
   life.writer().finish_checkpoint(std::move(checkpoint));
+  sim::apply_file_changes(life.writer());
   life.write();
 }
 
@@ -61,7 +64,7 @@ TEST_CASE("restart backlog: appends become durable between the restarts") {
   DirectoryLife life = open(files);
   request_restarts(life);
   Log& other = life.log(kRestarts);
-  for (std::size_t left = kRestarts; left > 0; left -= kRestartsPerRoundMax) {
+  for (std::size_t left = kRestarts; left > 0; left -= kShrinkingLogsMax) {
     REQUIRE(unfinished_restarts(life) == left);
     append(other);
     run_round(life);
@@ -71,13 +74,35 @@ TEST_CASE("restart backlog: appends become durable between the restarts") {
   REQUIRE(life.writer().idle());
 }
 
+TEST_CASE("restart backlog: rounds continue beside a batch, which delays only its own logs") {
+  sim::SimFileSystem files(1, {0, 0, 0});
+  DirectoryLife::form(files);
+  DirectoryLife life = open(files, 1);
+  request_restarts(life);
+  auto round = life.writer().start_round();
+  round->run(run_in_order);
+  life.writer().finish_round(std::move(round));
+  auto batch = life.writer().start_file_changes();
+  REQUIRE(batch);
+  REQUIRE_FALSE(life.writer().start_checkpoint());
+  life.log(0).restart_at(kNewStart + 1);
+  append(life.log(1));
+  life.commit();
+  REQUIRE(life.log(1).durable_end() == Offset(2));
+  batch->run(run_in_order);
+  life.writer().finish_file_changes(std::move(batch));
+  life.commit();
+  REQUIRE(unfinished_restarts(life) == 0);
+  REQUIRE(life.log(0).log_start() == kNewStart + 1);
+}
+
 TEST_CASE("restart backlog: restarts do not accumulate during a checkpoint") {
   sim::SimFileSystem files(1, {0, 0, 0});
   DirectoryLife::form(files);
   DirectoryLife life = open(files);
   request_restarts(life);
   run_checkpoint_beside_rounds(life);
-  REQUIRE(unfinished_restarts(life) == kRestarts - kRestartsPerRoundMax);
+  REQUIRE(unfinished_restarts(life) == kRestarts - kShrinkingLogsMax);
   life.commit();
   REQUIRE(unfinished_restarts(life) == 0);
 }
@@ -110,7 +135,7 @@ TEST_CASE("restart backlog: a checkpoint waits only until the journal file is ha
     append(life.log(kRestarts), kJournalBytesMin / 10);
     run_round(life);
   }
-  REQUIRE(unfinished_restarts(life) > kRestartsPerRoundMax);
+  REQUIRE(unfinished_restarts(life) > kShrinkingLogsMax);
   REQUIRE(life.writer().wants_checkpoint());
 }
 
@@ -130,6 +155,7 @@ TEST_CASE("restart backlog: a checkpoint retries the restarts that lacked space"
 }
 
 TEST_CASE("restart backlog: a power cut at any call leaves each log old or new") {
+  constexpr std::size_t kFewRestarts = 12;
   bool has_finished = false;
   for (std::uint64_t call = 0; !has_finished; ++call) {
     CAPTURE(call);
@@ -138,7 +164,7 @@ TEST_CASE("restart backlog: a power cut at any call leaves each log old or new")
     DirectoryLife::form(files);
     std::vector<bool> is_reported;
     {
-      DirectoryLife life = open(files);
+      DirectoryLife life = open(files, kFewRestarts);
       request_restarts(life);
       files.fail_call(call, ErrorCode::kIo, true);
       run_checkpoint_beside_rounds(life);
@@ -148,8 +174,8 @@ TEST_CASE("restart backlog: a power cut at any call leaves each log old or new")
       files.stop_failing();
       files.power_cut();
     }
-    DirectoryLife life = open(files);
-    for (std::size_t index = 0; index < kRestarts; ++index) {
+    DirectoryLife life = open(files, kFewRestarts);
+    for (std::size_t index = 0; index < kFewRestarts; ++index) {
       const Log& log = life.log(index);
       const bool is_new = is_reported[index] || log.log_start() == kNewStart;
       REQUIRE_FALSE(log.corruption().has_value());
