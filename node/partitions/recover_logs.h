@@ -24,10 +24,9 @@ struct RecoveredLog {
   std::unique_ptr<storage::Log> log;
 };
 
-/// Recovers all of them with `run_all`, and waits. `progress` is called
-/// with the number done so far, from any thread, one call at a time. The logs together keep about
-/// `producers_max` producers at most. Errors: the first that occurred; a damaged log is not an
-/// error.
+/// Recovers all of them with `run_all`, and waits. `progress` is called with the number done so
+/// far, from any thread, one call at a time. The logs together keep about `producers_max` producers
+/// at most. Errors: the first that occurred; a damaged log is not an error.
 Result<std::vector<RecoveredLog>> recover_logs(storage::FileSystem& files,
                                                const storage::RunAll& run_all,
                                                std::vector<LogToRecover> logs,

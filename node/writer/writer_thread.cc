@@ -121,10 +121,10 @@ bool WriterThread::take_turn(Inbox inbox) {
   if (round_without_space_) retry_round(inbox.finishing);
   if (!round_out_) {
     // The journal is the round's while one is out, so everything that looks at it comes first.
-    work_on_jobs(may_end);
+    work_on_jobs(inbox.finishing, may_end);
     begin_round(inbox.finishing);
     // A round that finds the journal full asks for a checkpoint.
-    if (!round_out_) work_on_jobs(false);
+    if (!round_out_) work_on_jobs(inbox.finishing, false);
   }
   deliver_events();
   if (may_end && last_checkpoint_begun_ && is_quiet()) return true;
@@ -215,7 +215,7 @@ void WriterThread::retry_round(bool is_finishing) {
   }
 }
 
-void WriterThread::work_on_jobs(bool last) {
+void WriterThread::work_on_jobs(bool is_finishing, bool last) {
   if (finish_job_) {
     std::exchange(finish_job_, nullptr)(*writer_);
     job_out_ = false;
@@ -224,18 +224,19 @@ void WriterThread::work_on_jobs(bool last) {
   for (const TopicPartitionId& id : std::exchange(removals_, {})) writer_->remove_log(id);
   if (begin_file_changes()) return;
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
-  const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause;
+  // On a full disk the writer wants one checkpoint after the other, which must not prevent the end.
+  const bool is_futile = is_finishing && checkpointed_rounds_ == writer_->counters().rounds;
+  const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause && !is_futile;
   const std::uint64_t written = writer_->counters().bytes_written - checkpointed_bytes_;
   const bool due = is_checkpoint_due(since, written, writer_->has_deferred_files());
   if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();
 }
 
-/// The batch begins at once, also while background work fills the pool: a follower waits for it.
 bool WriterThread::begin_file_changes() {
   auto batch = writer_->start_file_changes();
   if (!batch) return false;
   job_out_ = true;
-  pool_.post([this, batch = std::move(batch)]() mutable {
+  pool_.post_background([this, batch = std::move(batch)]() mutable {
     batch->run(run_all_in_background_);
     end_job([batch = std::move(batch)](storage::DirectoryWriter& writer) mutable {
       writer.finish_file_changes(std::move(batch));
@@ -250,6 +251,7 @@ void WriterThread::begin_checkpoint() {
   job_out_ = true;
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
+  checkpointed_rounds_ = writer_->counters().rounds;
   pool_.post_background([this, checkpoint = std::move(checkpoint)]() mutable {
     checkpoint->run(run_all_in_background_);
     end_job([checkpoint = std::move(checkpoint)](storage::DirectoryWriter& writer) mutable {

@@ -87,7 +87,7 @@ class WriterThread {
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
-  void work_on_jobs(bool last);
+  void work_on_jobs(bool is_finishing, bool last);
   bool begin_file_changes();
   void begin_checkpoint();
   void end_job(WriterTask finish);
@@ -117,6 +117,7 @@ class WriterThread {
   bool last_checkpoint_begun_ = false;
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;
+  std::optional<std::uint64_t> checkpointed_rounds_;  // when the last checkpoint began
 
   Semaphore wake_;
   mutable Mutex mutex_;  // guards all below

@@ -66,7 +66,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
   auto round = std::make_unique<Round>(files_, directory_, journal_);
   round->began_during_checkpoint = is_checkpoint_running_;
-  take_removals(*round);
+  take_removals(*round, kRemovedLogsPerRoundMax);
   std::uint64_t journal_bytes_used = round->removals > 0 ? journal_bytes(round->record) : 0;
   std::size_t scarce_syncs = 0;
   Admission admission{.shrinking_logs = file_changes_.log_count(),
@@ -125,7 +125,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   if (!journal_.has_room(journal_bytes(round->record))) {
     give_back(*round);
     journal_full_ = true;
-    return nullptr;
+    return start_round_of_removals();
   }
   for (const TopicPartitionId& id : taken) {
     WriterLog& log = logs_.at(id);
@@ -136,6 +136,21 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     log.urgent_snapshot.clear();
     waiting_.erase(id);
   }
+  return begin(std::move(round));
+}
+
+/// On a full disk no checkpoint frees the journal until a removal has freed space.
+std::unique_ptr<CommitRound> DirectoryWriter::start_round_of_removals() {
+  for (auto count = std::min(unrecorded_removals_.size(), kRemovedLogsPerRoundMax); count > 0;
+       count /= 2) {
+    auto round = std::make_unique<Round>(files_, directory_, journal_);
+    take_removals(*round, count);
+    if (journal_.has_room(journal_bytes(round->record))) return begin(std::move(round));
+  }
+  return nullptr;
+}
+
+std::unique_ptr<CommitRound> DirectoryWriter::begin(std::unique_ptr<Round> round) {
   if (!round->record.extents.empty()) ++counters_.journal_rounds;
   counters_.round_syncs +=
       round->sync_files.size() + round->sync_directories.size() + 2 * round->snapshots.size() + 1;
@@ -155,8 +170,8 @@ bool DirectoryWriter::admits(const WriterLog& log, Admission& admission) const {
   return ++admission.urgent_snapshots <= kUrgentSnapshotsPerRoundMax;
 }
 
-void DirectoryWriter::take_removals(Round& round) const {
-  round.removals = std::min(unrecorded_removals_.size(), kRemovedLogsPerRoundMax);
+void DirectoryWriter::take_removals(Round& round, std::size_t count_max) const {
+  round.removals = std::min(unrecorded_removals_.size(), count_max);
   for (std::size_t i = 0; i < round.removals; ++i) {
     round.record.restarts.push_back(
         {.id = unrecorded_removals_[i], .offset = Offset(0), .number = kReplicaRemoved});
@@ -212,8 +227,10 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
   is_round_running_ = false;
   ++counters_.rounds;
   if (!check(round.status)) return;
-  for (std::size_t i = 0; i < round.removals; ++i, unrecorded_removals_.pop_front())
+  for (std::size_t i = 0; i < round.removals; ++i, unrecorded_removals_.pop_front()) {
     recorded_removals_.push_back(unrecorded_removals_.front());
+    offset_checkpoints_.on_removal_recorded(unrecorded_removals_.front());
+  }
   must_refill_reserve_ = must_refill_reserve_ || round.snapshots.has_borrowed_space();
   // A checkpoint may still write an older snapshot of the same name over the round's.
   if (!round.began_during_checkpoint) round.snapshots.erase_written(deferred_);

@@ -57,7 +57,7 @@ void DirectoryWriter::remove_log(const TopicPartitionId& id) {
   if (found == logs_.end()) return;
   extract_directory(deferred_, found->second.directory);
   waiting_.erase(id);
-  offset_checkpoints_.on_log_removed();
+  offset_checkpoints_.on_log_removed(id, found->second);
   file_changes_.on_log_removed(id);
   logs_.erase(found);
 }

@@ -175,7 +175,9 @@ class DirectoryWriter {
   [[nodiscard]] bool has_shrinking_backlog() const;
   [[nodiscard]] bool admits(const WriterLog& log, Admission& admission) const;
   void take_urgent_snapshot(const WriterLog& log, Round& round) const;
-  void take_removals(Round& round) const;
+  void take_removals(Round& round, std::size_t count_max) const;
+  std::unique_ptr<CommitRound> start_round_of_removals();
+  std::unique_ptr<CommitRound> begin(std::unique_ptr<Round> round);
   void want_round(const TopicPartitionId& id, WriterLog& log, const LogRef& ref);
   void take_everything(const TopicPartitionId& id, WriterLog& log, Round& round);
   void give_back(Round& round);

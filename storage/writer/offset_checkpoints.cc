@@ -18,6 +18,11 @@ Status OffsetFiles::write(FileSystem& files) const {
                  format_partition_offsets(*high_watermarks, kHighWatermarkVersion));
 }
 
+void OffsetCheckpoints::on_log_removed(const TopicPartitionId& id, const WriterLog& log) {
+  if (log.log_start > Offset(0)) starts_of_removed_logs_[id] = log.log_start;
+  names_removed_logs_ = true;
+}
+
 OffsetFiles OffsetCheckpoints::for_checkpoint() {
   PartitionOffsets ends;
   PartitionOffsets starts;
@@ -28,8 +33,10 @@ OffsetFiles OffsetCheckpoints::for_checkpoint() {
     if (log.log_start > Offset(0)) starts.emplace_hint(starts.end(), id, log.log_start);
     has_moved = has_moved || log.high_watermark != log.stored_high_watermark;
   }
+  starts.insert(starts_of_removed_logs_.begin(), starts_of_removed_logs_.end());
   OffsetFiles offsets{directory_, std::move(ends), std::move(starts)};
-  if (has_moved || must_write_high_watermarks_) offsets.high_watermarks = take_high_watermarks();
+  if (has_moved || names_removed_logs_ || must_write_high_watermarks_)
+    offsets.high_watermarks = take_high_watermarks();
   return offsets;
 }
 
@@ -66,7 +73,7 @@ PartitionOffsets OffsetCheckpoints::take_high_watermarks() {
 void OffsetCheckpoints::on_written(const OffsetFiles& written) {
   if (written.recovery_points) must_write_recovery_points_ = false;
   if (!written.high_watermarks) return;
-  must_write_high_watermarks_ = false;
+  must_write_high_watermarks_ = names_removed_logs_ = false;
   for (auto& [id, log] : logs_) {
     const auto stored = written.high_watermarks->find(id);
     log.stored_high_watermark =

@@ -31,7 +31,10 @@ class OffsetCheckpoints {
   OffsetCheckpoints(std::string directory, WriterLogs& logs)
       : directory_(std::move(directory)), logs_(logs) {}
 
-  void on_log_removed() { must_write_high_watermarks_ = true; }
+  /// The log's start stays in its file until the journal has the removal: a crash before that
+  /// leaves the log, whose deleted records would look like lost ones.
+  void on_log_removed(const TopicPartitionId& id, const WriterLog& log);
+  void on_removal_recorded(const TopicPartitionId& id) { starts_of_removed_logs_.erase(id); }
   /// The contents for a checkpoint that begins now, to be written after its syncs.
   OffsetFiles for_checkpoint();
 
@@ -48,6 +51,8 @@ class OffsetCheckpoints {
 
   const std::string directory_;
   WriterLogs& logs_;
+  PartitionOffsets starts_of_removed_logs_;
+  bool names_removed_logs_ = false;  // the file of high watermarks may
   bool must_write_recovery_points_ = false;
   bool must_write_high_watermarks_ = false;
 };

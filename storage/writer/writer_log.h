@@ -33,7 +33,7 @@ struct WriterLog {
   Offset written_end;
   Offset durable_end;
   Offset log_start;
-  Offset checkpointed_end;  // in the recovery-point file
+  Offset checkpointed_end;  // the recovery-point file has at most this value
   Offset high_watermark;
   Offset stored_high_watermark;  // the file has at most this value
   std::uint64_t restarts = 0;    // the number of the last one

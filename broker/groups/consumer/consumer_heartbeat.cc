@@ -143,9 +143,7 @@ void ConsumerHeartbeat::apply(Group& group, const GroupReplyAddress& from) const
     leave(*group.consumer);
     response.member_epoch = request_.member_epoch;
   } else if (needs_full_heartbeat(*group.consumer)) {
-    group.consumer->session(member_id_).was_told_to_revoke = false;  // the next one is accepted
-    response.error_code = KafkaError::kNotCoordinator;
-    response.error_message = "the coordinator has changed; send all fields of the heartbeat";
+    request_full_heartbeat(*group.consumer, response);
   } else {
     stay(*group.consumer, response);
   }
@@ -160,6 +158,15 @@ bool ConsumerHeartbeat::needs_full_heartbeat(const ConsumerGroup& group) const {
   const ConsumerMember* const member = group.member(member_id_);
   return member != nullptr && !report_.owned && !member->session.has_reported &&
          member->session.was_told_to_revoke;
+}
+
+void ConsumerHeartbeat::request_full_heartbeat(ConsumerGroup& group,
+                                               ConsumerGroupHeartbeatResponse& response) const {
+  group.session(member_id_).was_told_to_revoke = false;  // the next heartbeat is accepted
+  ConsumerRebalance(group, context_.actions, context_.topics)
+      .renew_session(*group.member(member_id_));
+  response.error_code = KafkaError::kNotCoordinator;
+  response.error_message = "the coordinator has changed; send all fields of the heartbeat";
 }
 
 void ConsumerHeartbeat::leave(ConsumerGroup& group) const {

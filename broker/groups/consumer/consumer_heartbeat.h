@@ -28,10 +28,12 @@ class ConsumerHeartbeat {
   [[nodiscard]] bool has_valid_epoch(const ConsumerMember& member) const;
   /// Returns nullopt if the request leaves the member's profile unchanged.
   [[nodiscard]] std::optional<MemberProfile> new_profile(const ConsumerGroup& group) const;
+  [[nodiscard]] bool needs_full_heartbeat(const ConsumerGroup& group) const;
+  void request_full_heartbeat(ConsumerGroup& group,
+                              kafka::ConsumerGroupHeartbeatResponse& response) const;
   void leave(ConsumerGroup& group) const;
   void stay(ConsumerGroup& group, kafka::ConsumerGroupHeartbeatResponse& response) const;
   /// Moves the member towards its target. Returns whether the response must have the assignment.
-  [[nodiscard]] bool needs_full_heartbeat(const ConsumerGroup& group) const;
   bool advance(ConsumerRebalance& rebalance, const ConsumerMember& member,
                MemberSession& session) const;
 

@@ -60,6 +60,11 @@ class SlowFiles final : public RealFiles {
  public:
   Status sync_directory(const std::string& path) override {
     if (refuses_next_sync.exchange(false)) return fail(ErrorCode::kNoSpace, "the test says so");
+    if (is_slow_and_full) {
+      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+      ++refused_syncs;
+      return fail(ErrorCode::kNoSpace, "the test says so");
+    }
     if (holds_next_sync.exchange(false)) {
       is_syncing.set_value();
       may_sync.get_future().wait();
@@ -68,6 +73,8 @@ class SlowFiles final : public RealFiles {
   }
 
   std::atomic<bool> refuses_next_sync = false;
+  std::atomic<bool> is_slow_and_full = false;
+  std::atomic<int> refused_syncs = 0;
   std::atomic<bool> holds_next_sync = false;
   std::promise<void> is_syncing;
   std::promise<void> may_sync;
@@ -242,6 +249,23 @@ TEST_CASE("finish commits what was submitted before it") {
   }
   Node again(path, 2);
   REQUIRE(again.acked(0) == 50);
+}
+
+TEST_CASE("finish returns although a restart and the checkpoints keep lacking space") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1);
+  node.files->is_slow_and_full = true;
+  node.loops[0].post([&] {
+    node.logs[0].log->restart_at(Offset(100));
+    node.writer->submit(node.logs[0].log->take_ops());
+  });
+  while (node.files->refused_syncs < 3) std::this_thread::yield();
+  auto finished = std::async(std::launch::async, [&] { return node.writer->finish(); });
+  const auto outcome = finished.wait_for(std::chrono::seconds(20));
+  node.files->is_slow_and_full = false;
+  REQUIRE(outcome == std::future_status::ready);
+  REQUIRE(finished.get());
+  REQUIRE_FALSE(node.writer->is_checkpointed());
 }
 
 TEST_CASE("tasks are run while a commit round waits for the disk") {

@@ -414,6 +414,36 @@ TEST_CASE("a full journal waits for a checkpoint, and nothing is lost") {
   REQUIRE(only<LogDurable>(f.writer->take_events()).back().end_offset == Offset(f.end));
 }
 
+TEST_CASE("a removal does not wait behind appends that the journal has no room for") {
+  Fixture f;
+  do {
+    f.writer->submit(f.append(60'000));
+  } while (f.round());
+  f.writer->remove_log({f.id.topic_id, PartitionIndex(1)});
+  REQUIRE(f.round());
+  REQUIRE(f.writer->take_removed_logs().size() == 1);
+  REQUIRE_FALSE(f.round());
+  REQUIRE(f.writer->wants_checkpoint());
+}
+
+TEST_CASE("a checkpoint keeps the start of a removed log until the removal is recorded") {
+  Fixture f;
+  const auto start_after_checkpoint = [&] {
+    auto checkpoint = f.writer->start_checkpoint();
+    checkpoint->run(run_in_order);
+    f.writer->finish_checkpoint(std::move(checkpoint));
+    const auto bytes = read_whole_file(f.files, std::string("/d") + kLogStartFile).value();
+    return parse_partition_offsets(as_text(bytes.value())).value()[f.id];
+  };
+  f.writer->submit(f.append(100));
+  f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {}, Offset(1), {}});
+  REQUIRE(f.round());
+  f.writer->remove_log(f.id);
+  REQUIRE(start_after_checkpoint() == Offset(1));
+  REQUIRE(f.round());
+  REQUIRE(start_after_checkpoint() != Offset(1));
+}
+
 TEST_CASE("the writer releases appended bytes at once if they will not enter the journal") {
   Fixture f;
   const auto submit = [&](std::size_t bytes) {
