@@ -13,6 +13,16 @@ inline constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::se
 /// to start its own checkpoint, which would follow one of the timer within seconds.
 inline constexpr std::chrono::milliseconds kBusyCheckpointInterval = std::chrono::minutes(5);
 
+/// Between the beginnings of two checkpoints: one that fails for lack of space must not spin.
+inline constexpr std::chrono::milliseconds kCheckpointPause(20);
+
+/// Whether a checkpoint that the writer wants may begin, `elapsed` after the last one. On a full
+/// disk the writer wants one after the other, which must not prevent the end of its thread.
+[[nodiscard]] inline bool may_repeat_checkpoint(std::chrono::nanoseconds elapsed, bool is_finishing,
+                                                bool has_new_rounds) {
+  return elapsed >= kCheckpointPause && (!is_finishing || has_new_rounds);
+}
+
 /// Whether the timer asks for a checkpoint. `elapsed` and `written_bytes` count from the last one.
 [[nodiscard]] inline bool is_checkpoint_due(std::chrono::nanoseconds elapsed,
                                             std::uint64_t written_bytes, bool has_deferred_files) {

@@ -12,8 +12,6 @@
 namespace millrace::node {
 namespace {
 
-/// Between the beginnings of two checkpoints: one that fails for lack of space must not spin.
-constexpr auto kCheckpointPause = std::chrono::milliseconds(20);
 /// How often a round is tried for which the journal had no space.
 constexpr auto kRoundRetry = std::chrono::seconds(1);
 /// A long turn reports its writes after this many bytes, so that the shards can replicate them
@@ -224,9 +222,9 @@ void WriterThread::work_on_jobs(bool is_finishing, bool last) {
   for (const TopicPartitionId& id : std::exchange(removals_, {})) writer_->remove_log(id);
   if (begin_file_changes()) return;
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
-  // On a full disk the writer wants one checkpoint after the other, which must not prevent the end.
-  const bool is_futile = is_finishing && checkpointed_rounds_ == writer_->counters().rounds;
-  const bool wanted = writer_->wants_checkpoint() && since >= kCheckpointPause && !is_futile;
+  const bool has_new_rounds = checkpointed_rounds_ != writer_->counters().rounds;
+  const bool wanted =
+      writer_->wants_checkpoint() && may_repeat_checkpoint(since, is_finishing, has_new_rounds);
   const std::uint64_t written = writer_->counters().bytes_written - checkpointed_bytes_;
   const bool due = is_checkpoint_due(since, written, writer_->has_deferred_files());
   if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();

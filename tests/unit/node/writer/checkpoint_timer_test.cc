@@ -4,6 +4,13 @@
 
 namespace millrace::node {
 
+TEST_CASE("a finishing writer repeats a checkpoint only after a commit round") {
+  REQUIRE(may_repeat_checkpoint(kCheckpointPause, false, false));
+  REQUIRE_FALSE(may_repeat_checkpoint(kCheckpointPause / 2, false, true));
+  REQUIRE(may_repeat_checkpoint(kCheckpointPause, true, true));
+  REQUIRE_FALSE(may_repeat_checkpoint(kCheckpointInterval, true, false));
+}
+
 TEST_CASE("checkpoint timer: a busy directory waits five minutes, and an idle one for ever") {
   const auto [seconds, written_mib, has_deferred_files, is_due] =
       GENERATE(table<int, std::uint64_t, bool, bool>({{3'600, 0, false, false},

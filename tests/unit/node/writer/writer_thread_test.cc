@@ -60,8 +60,7 @@ class SlowFiles final : public RealFiles {
  public:
   Status sync_directory(const std::string& path) override {
     if (refuses_next_sync.exchange(false)) return fail(ErrorCode::kNoSpace, "the test says so");
-    if (is_slow_and_full) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    if (is_full) {
       ++refused_syncs;
       return fail(ErrorCode::kNoSpace, "the test says so");
     }
@@ -73,7 +72,7 @@ class SlowFiles final : public RealFiles {
   }
 
   std::atomic<bool> refuses_next_sync = false;
-  std::atomic<bool> is_slow_and_full = false;
+  std::atomic<bool> is_full = false;
   std::atomic<int> refused_syncs = 0;
   std::atomic<bool> holds_next_sync = false;
   std::promise<void> is_syncing;
@@ -254,7 +253,7 @@ TEST_CASE("finish commits what was submitted before it") {
 TEST_CASE("finish returns although a restart and the checkpoints keep lacking space") {
   const TemporaryDirectory temporary;
   Node node(temporary.path() + "/data", 1);
-  node.files->is_slow_and_full = true;
+  node.files->is_full = true;
   node.loops[0].post([&] {
     node.logs[0].log->restart_at(Offset(100));
     node.writer->submit(node.logs[0].log->take_ops());
@@ -262,7 +261,7 @@ TEST_CASE("finish returns although a restart and the checkpoints keep lacking sp
   while (node.files->refused_syncs < 3) std::this_thread::yield();
   auto finished = std::async(std::launch::async, [&] { return node.writer->finish(); });
   const auto outcome = finished.wait_for(std::chrono::seconds(20));
-  node.files->is_slow_and_full = false;
+  node.files->is_full = false;
   REQUIRE(outcome == std::future_status::ready);
   REQUIRE(finished.get());
   REQUIRE_FALSE(node.writer->is_checkpointed());
