@@ -52,7 +52,7 @@ class OffsetCheckpoints {
   const std::string directory_;
   WriterLogs& logs_;
   PartitionOffsets starts_of_removed_logs_;
-  bool names_removed_logs_ = false;  // the file of high watermarks may
+  bool names_removed_logs_ = false;  // whether the file of high watermarks may still name them
   bool must_write_recovery_points_ = false;
   bool must_write_high_watermarks_ = false;
 };
