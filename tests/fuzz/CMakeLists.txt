@@ -26,7 +26,7 @@ millrace_fuzzer(fuzz_mirror_source mirror_source_fuzz.cc ${top}/broker/mirror/so
   ${top}/node/tls/stores.cc
   RUNS 5000 DEPS millrace_records_test_support millrace_security millrace_storage)
 millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/history.cc ${top}/node/console/report_codec.cc
-  RUNS 5000 DEPS millrace_base millrace_console_proto)
+  RUNS 5000 DEPS millrace_health millrace_console_proto)
 millrace_fuzzer(fuzz_scan_codec scan_codec_fuzz.cc ${top}/node/console/records/scan_codec.cc
   ${top}/node/console/records/scan_query.cc
   RUNS 10000 DEPS millrace_inspect millrace_console_proto absl::strings)
