@@ -22,8 +22,8 @@ struct Config {
   Duration resign_timeout = std::chrono::milliseconds(500);
   /// Between two messages of a leader to a follower.
   Duration heartbeat_interval = std::chrono::milliseconds(100);
-  /// A save that takes longer makes a leader step down and keeps others from campaigning: whoever
-  /// has a better disk shall lead. At least election_timeout.
+  /// A save that takes longer keeps a replica from campaigning, and makes a leader resign if
+  /// another voter's disk is far faster. At least election_timeout.
   Duration save_timeout = std::chrono::milliseconds(1'000);
   /// A replica without a vote that is not heard of for so long is forgotten.
   Duration observer_timeout = std::chrono::seconds(10);

@@ -38,7 +38,7 @@ bool is_blind(const State& state, LogPosition last) {
 
 bool may_campaign(const State& state) {
   return may_be_needed(state) && !is_blind(state, state.log.last()) && !state.installing &&
-         !disk_stalls(state) && has_next_term(state);
+         !disk_stalls(state) && !state.log.saves.has_unsaved_hard_state() && has_next_term(state);
 }
 
 void ask_voters(State& state, const VoteRequest& request) {
@@ -103,6 +103,8 @@ void tick_election(State& state) {
   }
   const auto* prospective = std::get_if<Prospective>(&state.role);
   const auto* candidate = std::get_if<Candidate>(&state.role);
+  // The vote requests leave only when the candidate's own vote is durable.
+  if (candidate != nullptr && state.log.saves.has_unsaved_hard_state()) return;
   if ((prospective != nullptr && due(prospective->deadline)) ||
       (candidate != nullptr && due(candidate->deadline))) {
     if (candidate != nullptr)
@@ -142,6 +144,22 @@ void become_candidate(State& state, bool transfer) {
   state.role = std::move(candidate);
   ask_voters(state, {state.hard.term, false, state.log.last(), transfer});
   if (planted(Bug::kVoteNotSynced)) on_own_vote_saved(state);
+}
+
+void on_hard_state_saved(State& state, Duration took) {
+  // A voter has to finish its current save, and then saves the term and its vote.
+  constexpr int kSavesPerVote = 3;
+  if (took < state.config.heartbeat_interval) return;
+  took = std::min(took, 2 * state.config.save_timeout);
+  const Duration jitter(state.random.between(0, 2 * took.count()));
+  if (auto* candidate = std::get_if<Candidate>(&state.role)) {
+    candidate->deadline = std::max(
+        candidate->deadline, state.now + state.config.vote_timeout + kSavesPerVote * took + jitter);
+  } else if (auto* follower = std::get_if<Follower>(&state.role);
+             follower != nullptr && !follower->leader && state.hard.voted_for != kNobody) {
+    follower->deadline =
+        std::max(follower->deadline, state.now + state.config.election_timeout + jitter);
+  }
 }
 
 void on_own_vote_saved(State& state) {

@@ -31,4 +31,8 @@ void on_vote_reply(State& state, const Replica& from, const VoteReply& m);
 /// The candidate's own vote counts once it is durable.
 void on_own_vote_saved(State& state);
 
+/// The disk has saved the term and the vote, which has taken `took`. The other voters' disks may be
+/// as slow, so the election gets more time.
+void on_hard_state_saved(State& state, Duration took);
+
 }  // namespace millrace::raft

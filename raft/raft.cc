@@ -102,7 +102,10 @@ void Raft::receive(const Message& message) {
 }
 
 void Raft::on_saved(const Saved& saved) {
+  const SaveQueue& saves = state_.log.saves;
+  const auto since = saves.has_unsaved_hard_state() ? saves.waiting_since() : std::nullopt;
   state_.log.on_saved(saved.number);
+  if (since && !saves.has_unsaved_hard_state()) on_hard_state_saved(state_, state_.now - *since);
   const auto still_held =
       std::find_if(state_.held.begin(), state_.held.end(),
                    [&](const HeldMessage& each) { return each.number > saved.number; });

@@ -252,7 +252,8 @@ std::uint64_t send_round(State& state) {
 
 void tick_leader(State& state) {
   if (majority_is_silent(state) && !planted(Bug::kNoCheckQuorum)) return resign(state);
-  if (disk_stalls(state)) return resign_to_successor(state);
+  if (state.log.saves.is_slower_than_other_voter(state.now, state.config.save_timeout))
+    return resign_to_successor(state);
   forget_silent_observers(state);
   tick_transfer(state);
   if (state.now >= leader_of(state).next_heartbeat) send_round(state);
@@ -295,6 +296,8 @@ void on_append_reply(State& state, const Replica& from, const AppendReply& m) {
   if (progress == nullptr) return;
   if (m.matched) {
     on_match(state, *progress, m);
+    if (voters(state).contains(from))
+      state.log.saves.on_saved_elsewhere(progress->match, state.now);
   } else if (!std::holds_alternative<Snapshotting>(progress->state)) {
     on_mismatch(state, *progress, m);
   }

@@ -31,6 +31,20 @@ void SaveQueue::on_saved(std::uint64_t number) {
   }
 }
 
+void SaveQueue::on_saved_elsewhere(Offset end, MonotonicTime now) {
+  for (Pending& each : pending_) {
+    if (!each.took_elsewhere && each.end > durable_end_ && each.end <= end)
+      each.took_elsewhere = now - each.since;
+  }
+}
+
+bool SaveQueue::is_slower_than_other_voter(MonotonicTime now, Duration timeout) const {
+  return std::ranges::any_of(pending_, [&](const Pending& each) {
+    return each.took_elsewhere &&
+           now - each.since >= std::max(timeout, kSlowSaveRatio * *each.took_elsewhere);
+  });
+}
+
 void SaveQueue::on_replaced(Offset end) {
   durable_end_ = end;
   for (Pending& pending : pending_) {

@@ -18,6 +18,8 @@ namespace millrace::raft {
 /// saved; that is an argument over three files, and this class holds without it.)
 class SaveQueue {
  public:
+  static constexpr int kSlowSaveRatio = 5;
+
   explicit SaveQueue(Offset durable_end = Offset(0)) : durable_end_(durable_end) {}
 
   /// Everything below is durable, as this replica has it now.
@@ -29,6 +31,12 @@ class SaveQueue {
   [[nodiscard]] bool idle() const { return pending_.empty(); }
   /// When the oldest save that is not durable was asked for.
   [[nodiscard]] std::optional<MonotonicTime> waiting_since() const;
+  [[nodiscard]] bool has_unsaved_hard_state() const { return hard_state_number_ > saved_; }
+
+  /// Another voter has the entries below `end` on its disk.
+  void on_saved_elsewhere(Offset end, MonotonicTime now);
+  /// Whether a save has taken `timeout`, and kSlowSaveRatio times as long as on another voter.
+  [[nodiscard]] bool is_slower_than_other_voter(MonotonicTime now, Duration timeout) const;
 
   /// Asks for one more, which leaves the log ending at `end`; the result is its number.
   std::uint64_t add(Offset end, std::optional<Offset> truncate_to, bool hard_state,
@@ -44,6 +52,7 @@ class SaveQueue {
     Offset end;
     std::optional<Offset> truncate_to;
     MonotonicTime since;
+    std::optional<Duration> took_elsewhere{};  // on the fastest other voter
   };
 
   std::deque<Pending> pending_;
