@@ -21,6 +21,7 @@ constexpr const char* kMetaFile = "/meta.properties";
 constexpr const char* kMaterialisedFile = "/materialised-offset";
 constexpr const char* kCleanFile = "/.clean-shutdown";
 constexpr std::string_view kCheckpointedText = "checkpointed\n";
+constexpr std::string_view kJournaledText = "journaled\n";
 constexpr const char* kPartitionFile = "/partition.metadata";
 constexpr const char* kJournalFiles[] = {"/journal.0", "/journal.1"};
 constexpr std::string_view kDeleteSuffix = "-delete";
@@ -178,6 +179,7 @@ Result<std::unique_ptr<LogDirectory>> LogDirectory::open(FileSystem& files, cons
   RETURN_IF_ERROR(directory->read_high_watermarks());
   // An operator may have removed a checkpoint file, whose offsets the journal also has.
   const auto marker = read_whole_file(files, path + kCleanFile).value_or(std::nullopt);
+  directory->was_journaled_ = marker && as_text(*marker) == kJournaledText;
   directory->was_checkpointed_ = marker && as_text(*marker) == kCheckpointedText &&
                                  files.exists(path + kRecoveryPointFile).value_or(false) &&
                                  files.exists(path + kLogStartFile).value_or(false);
@@ -323,9 +325,11 @@ Status LogDirectory::forget_clean_end() {
   return files_.sync_directory(path_);
 }
 
-Status LogDirectory::mark_clean(bool is_checkpointed) {
-  return replace_whole_file(files_, path_ + kCleanFile,
-                            as_bytes(is_checkpointed ? kCheckpointedText : "clean\n"));
+Status LogDirectory::mark_clean(CleanShutdown kind) {
+  std::string_view text = "clean\n";
+  if (kind == CleanShutdown::kCheckpointed) text = kCheckpointedText;
+  if (kind == CleanShutdown::kJournaled) text = kJournaledText;
+  return replace_whole_file(files_, path_ + kCleanFile, as_bytes(text));
 }
 
 Result<Materialised> LogDirectory::materialise(const std::vector<AssignedPartition>& assigned,

@@ -10,6 +10,7 @@
 #include "base/random.h"
 #include "base/result.h"
 #include "storage/checkpoint_file.h"
+#include "storage/clean_shutdown.h"
 #include "storage/file_system.h"
 #include "storage/writer/directory_writer.h"
 #include "storage/writer/journal.h"
@@ -116,6 +117,8 @@ class LogDirectory {
   [[nodiscard]] bool was_clean() const { return was_clean_; }
   /// Whether it also ended with a complete checkpoint. The journal is not read then.
   [[nodiscard]] bool was_checkpointed() const { return was_checkpointed_; }
+  /// Whether acknowledged records may be lost if the journal is corrupt.
+  [[nodiscard]] bool needs_journal() const { return !was_clean_ || was_journaled_; }
 
   /// Makes sure that each assigned partition has its directory, and notes that this is so up to
   /// metadata offset `upto`. Directories of partitions that are not assigned are renamed to
@@ -141,8 +144,7 @@ class LogDirectory {
   Result<Journal> create_journal(std::uint64_t bytes, const std::vector<OpenLog>& logs);
 
   /// Notes that all logs are closed and synced, until the next create_journal().
-  /// `is_checkpointed`: see DirectoryWriter::is_checkpointed().
-  Status mark_clean(bool is_checkpointed = false);
+  Status mark_clean(CleanShutdown kind = CleanShutdown::kIncomplete);
 
  private:
   LogDirectory(FileSystem& files, std::string path) : files_(files), path_(std::move(path)) {}
@@ -170,6 +172,7 @@ class LogDirectory {
   std::int64_t materialised_offset_ = -1;
   bool was_clean_ = false;
   bool was_checkpointed_ = false;
+  bool was_journaled_ = false;
 };
 
 }  // namespace millrace::storage

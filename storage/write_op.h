@@ -170,8 +170,8 @@ struct ReplaceSegmentsOp {
   CompactionMarks marks;
 };
 
-/// Syncs everything written to this log so far (flush.messages, flush.ms, clean close), whatever
-/// its durability; reports LogDurable.
+/// Syncs what was written to this log with Durability::kMemory or truncated after a failed write,
+/// and reports LogDurable even if there is neither.
 struct FlushOp {
   LogRef log;
   Offset end_offset;

@@ -25,7 +25,8 @@ Result<std::unique_ptr<storage::LogDirectory>> open_stopped(storage::FileSystem&
                              : storage::check_version_stamp(files, path, program_version()));
   ASSIGN_OR_RETURN(auto directory, storage::LogDirectory::open(files, path, identity->cluster_id,
                                                                identity->node_id));
-  if (!directory->was_clean())
+  // A start has to see a corrupt journal, so that the replicas leave the ISR.
+  if (!directory->was_clean() || (directory->journal_damage() && directory->needs_journal()))
     return fail(
         ErrorCode::kInvalidArgument,
         "the node of " + path + " did not shut down cleanly; start it, and stop it with SIGTERM");

@@ -92,7 +92,7 @@ Status DirectoryHost::finish() {
   if (!has_finished) {
     return fail(ErrorCode::kIo, "the log directory " + path_ + " is offline");
   }
-  return store_->mark_clean(thread_.is_checkpointed());
+  return store_->mark_clean(thread_.shutdown_kind());
 }
 
 }  // namespace millrace::node

@@ -45,6 +45,7 @@ class DirectoryHost {
   void set_capacity(std::uint64_t bytes_per_second) { thread_.set_capacity(bytes_per_second); }
   [[nodiscard]] storage::WriterCounters counters() const { return thread_.counters(); }
   [[nodiscard]] std::chrono::microseconds sync_time() const { return thread_.sync_time(); }
+  [[nodiscard]] Duration slowest_round_time() const { return thread_.slowest_round_time(); }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:

@@ -106,7 +106,7 @@ Result<PartitionStore::Opened> PartitionStore::open_all(
                                   [&](std::size_t done) { progress(done, all); },
                                   broker::MemoryLimits(*options_.settings, 1).producers()));
   // Which of them had acknowledged more than they have now nobody can tell.
-  const bool has_lost_journal = directory_->journal_damage() && !directory_->was_clean();
+  const bool has_lost_journal = directory_->journal_damage() && directory_->needs_journal();
   std::vector<storage::OpenLog> open;
   open.reserve(logs.size());
   for (const auto& each : logs) {

@@ -89,7 +89,7 @@ class PartitionStore {
   void delete_partitions(const std::vector<TopicPartitionId>& ids);
 
   /// After the last operation: the next start need not doubt the logs.
-  Status mark_clean(bool is_checkpointed) { return directory_->mark_clean(is_checkpointed); }
+  Status mark_clean(storage::CleanShutdown kind) { return directory_->mark_clean(kind); }
 
   /// The space that the last life has kept for this start may be used; open_all() keeps some for
   /// the next one.

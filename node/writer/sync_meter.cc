@@ -26,4 +26,10 @@ std::chrono::microseconds SyncMeter::sync_time(MonotonicTime now) const {
   return std::max(std::chrono::duration_cast<microseconds>(time), microseconds(1));
 }
 
+Duration SyncMeter::slowest_time(MonotonicTime now) const {
+  const bool are_recent = ended_at_ && now - *ended_at_ <= kAgeMax;
+  return std::max({due_at_ ? now - *due_at_ : Duration(0),
+                   are_recent ? std::ranges::max(last_) : Duration(0), Duration(0)});
+}
+
 }  // namespace millrace::node

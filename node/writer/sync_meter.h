@@ -31,6 +31,9 @@ class SyncMeter {
   void end_round(MonotonicTime now);
   /// Returns the time of the fastest of the last three rounds; 0 if it is unknown.
   [[nodiscard]] std::chrono::microseconds sync_time(MonotonicTime now) const;
+  /// Returns the time of the slowest of the last three rounds and the running one; 0 if it is
+  /// unknown.
+  [[nodiscard]] Duration slowest_time(MonotonicTime now) const;
 
  private:
   std::uint64_t bytes_written_ = 0;

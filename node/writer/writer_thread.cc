@@ -18,6 +18,9 @@ constexpr auto kRoundRetry = std::chrono::seconds(1);
 /// meanwhile. Each report may have to wake a shard.
 constexpr std::uint64_t kUnreportedBytesMax = 256 << 10;
 
+/// A removal closes the files of its log, and the appends of other logs wait meanwhile.
+constexpr std::size_t kRemovalsPerTurnMax = 500;
+
 }  // namespace
 
 WriterThread::WriterThread(std::string name, std::unique_ptr<storage::DirectoryWriter> writer,
@@ -116,6 +119,7 @@ bool WriterThread::take_turn(Inbox inbox) {
                        !is_round_postponed_;
   run_tasks(std::move(inbox.tasks));
   write(std::move(inbox.ops));
+  if (has_abandoned_checkpoint_) return finish_job_ != nullptr;
   if (round_without_space_) retry_round(inbox.finishing);
   if (!round_out_) {
     // The journal is the round's while one is out, so everything that looks at it comes first.
@@ -125,6 +129,7 @@ bool WriterThread::take_turn(Inbox inbox) {
     if (!round_out_) work_on_jobs(inbox.finishing, false);
   }
   deliver_events();
+  if (inbox.finishing) maybe_abandon_checkpoint();
   if (may_end && last_checkpoint_begun_ && is_quiet()) return true;
   if (may_end) last_checkpoint_begun_ = true;
   return false;
@@ -217,9 +222,12 @@ void WriterThread::work_on_jobs(bool is_finishing, bool last) {
   if (finish_job_) {
     std::exchange(finish_job_, nullptr)(*writer_);
     job_out_ = false;
+    is_large_checkpoint_out_ = false;
   }
   if (job_out_) return;
-  for (const TopicPartitionId& id : std::exchange(removals_, {})) writer_->remove_log(id);
+  // The round that records them causes the next turn.
+  for (std::size_t i = 0; i < kRemovalsPerTurnMax && !removals_.empty(); ++i, removals_.pop_front())
+    writer_->remove_log(removals_.front());
   if (begin_file_changes()) return;
   const auto since = std::chrono::steady_clock::now() - last_checkpoint_;
   const bool has_new_rounds = checkpointed_rounds_ != writer_->counters().rounds;
@@ -247,15 +255,24 @@ void WriterThread::begin_checkpoint() {
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
   job_out_ = true;
+  is_large_checkpoint_out_ = checkpoint->estimated_syncs() > kStopCheckpointSyncsMax;
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
   checkpointed_rounds_ = writer_->counters().rounds;
   pool_.post_background([this, checkpoint = std::move(checkpoint)]() mutable {
-    checkpoint->run(run_all_in_background_);
+    checkpoint->run(run_all_in_background_, [this] { return has_abandoned_checkpoint_.load(); });
     end_job([checkpoint = std::move(checkpoint)](storage::DirectoryWriter& writer) mutable {
       writer.finish_checkpoint(std::move(checkpoint));
     });
   });
+}
+
+/// Operations that are not in the journal yet may need the space that the checkpoint frees.
+void WriterThread::maybe_abandon_checkpoint() {
+  if (!is_large_checkpoint_out_ || round_out_ || is_round_postponed_ || !removals_.empty() ||
+      writer_->has_unrecorded_operations())
+    return;
+  has_abandoned_checkpoint_ = true;
 }
 
 /// On the pool.
@@ -277,6 +294,7 @@ bool WriterThread::finish() {
     {
       const MutexLock lock(mutex_);
       inbox_.finishing = true;
+      inbox_.tasks.emplace_back([](storage::DirectoryWriter&) {});  // a turn even while a job runs
     }
     wake_.post();
     for (auto& thread : threads_) thread.join();
@@ -284,9 +302,20 @@ bool WriterThread::finish() {
   return !writer_->fenced().has_value();
 }
 
+storage::CleanShutdown WriterThread::shutdown_kind() const {
+  using enum storage::CleanShutdown;
+  if (has_abandoned_checkpoint_) return kJournaled;
+  return writer_->is_checkpointed() ? kCheckpointed : kIncomplete;
+}
+
 std::chrono::microseconds WriterThread::sync_time() const {
   const MutexLock lock(mutex_);
   return sync_meter_.sync_time(SystemClock().now());
+}
+
+Duration WriterThread::slowest_round_time() const {
+  const MutexLock lock(mutex_);
+  return sync_meter_.slowest_time(SystemClock().now());
 }
 
 storage::WriterCounters WriterThread::counters() const {

@@ -6,6 +6,7 @@
 #include <array>
 #include <atomic>
 #include <chrono>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,7 @@
 #include "node/loops/semaphore.h"
 #include "node/writer/round_pacer.h"
 #include "node/writer/sync_meter.h"
+#include "storage/clean_shutdown.h"
 #include "storage/writer/directory_writer.h"
 
 namespace millrace::node {
@@ -37,6 +39,10 @@ class WriterThread {
   using Deliver = absl::AnyInvocable<void(std::vector<storage::WriterEvent>)>;
   /// Gets the result of DirectoryWriter::take_removed_logs(), in a turn.
   using OnRemoved = absl::AnyInvocable<void(std::vector<TopicPartitionId>)>;
+  /// A stop abandons a checkpoint with more syncs. The journal has everything, and the next start
+  /// replays it in less time than the checkpoint would take.
+  static constexpr std::size_t kStopCheckpointSyncsMax = 3'000;
+
   using WriterTask = absl::AnyInvocable<void(storage::DirectoryWriter&) &&>;
 
   WriterThread(std::string name, std::unique_ptr<storage::DirectoryWriter> writer, IoPool& pool,
@@ -54,8 +60,8 @@ class WriterThread {
   /// Carries out and commits everything submitted so far, writes a last checkpoint and ends the
   /// threads. Blocks. False when the directory is fenced. Idempotent.
   bool finish();
-  /// See DirectoryWriter::is_checkpointed(). Requires: finish() has returned.
-  [[nodiscard]] bool is_checkpointed() const { return writer_->is_checkpointed(); }
+  /// Requires: finish() has returned true.
+  [[nodiscard]] storage::CleanShutdown shutdown_kind() const;
 
   /// Sets millrace.capacity.disk.bytes.per.second; 0 means unknown. Any thread.
   void set_capacity(std::uint64_t bytes_per_second) { capacity_ = bytes_per_second; }
@@ -63,6 +69,7 @@ class WriterThread {
   [[nodiscard]] storage::WriterCounters counters() const;
   /// See SyncMeter. Any thread.
   [[nodiscard]] std::chrono::microseconds sync_time() const;
+  [[nodiscard]] Duration slowest_round_time() const;
 
  private:
   struct Inbox {
@@ -90,6 +97,7 @@ class WriterThread {
   void work_on_jobs(bool is_finishing, bool last);
   bool begin_file_changes();
   void begin_checkpoint();
+  void maybe_abandon_checkpoint();
   void end_job(WriterTask finish);
   [[nodiscard]] bool is_quiet() const { return !round_out_ && !job_out_; }
   void deliver_events();
@@ -104,16 +112,18 @@ class WriterThread {
   storage::RunAll run_all_in_background_;
   std::array<std::thread, 2> threads_;
   std::atomic<std::uint64_t> capacity_ = 0;
+  std::atomic<bool> has_abandoned_checkpoint_ = false;
   // Only in a turn:
   RoundPacer pacer_;
-  bool is_round_postponed_ = false;         // by the pacer
-  std::vector<TopicPartitionId> removals_;  // wait until the writer is quiet
+  bool is_round_postponed_ = false;        // by the pacer
+  std::deque<TopicPartitionId> removals_;  // wait until the writer is quiet
   bool round_out_ = false;
   std::unique_ptr<storage::CommitRound> round_to_run_;  // out, and runs when the turn has ended
   std::unique_ptr<storage::CommitRound> round_without_space_;  // out, and waits to run again
   std::chrono::steady_clock::time_point retry_round_at_;
   bool job_out_ = false;
-  WriterTask finish_job_;  // waits until no round is out
+  WriterTask finish_job_;                 // waits until no round is out
+  bool is_large_checkpoint_out_ = false;  // a stop would abandon the job
   bool last_checkpoint_begun_ = false;
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;

@@ -193,7 +193,7 @@ class Log {
   /// Writes the indexes and a producer snapshot, which recovery would otherwise rebuild. Appends do
   /// so too, every kCheckpointBytes.
   void checkpoint();
-  /// Requests a sync of everything so far, whatever the durability.
+  /// Requests that everything so far becomes durable, whatever the durability.
   void flush();
   /// The last operations of a controlled shutdown: checkpoint and flush.
   void close();

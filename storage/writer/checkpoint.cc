@@ -28,7 +28,8 @@ Checkpoint::Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferr
   }
 }
 
-void Checkpoint::run(const RunAll& run_all) {
+void Checkpoint::run(const RunAll& run_all, std::function<bool()> is_abandoned) {
+  is_abandoned_ = std::move(is_abandoned);
   save_logs(run_all);
   if (status_) offsets_status_ = offsets_.write(files_);
 }
@@ -52,19 +53,27 @@ bool Checkpoint::attempt(const RunAll& run_all) {
   return undone.has_value();
 }
 
+void Checkpoint::add_step(Steps& steps, std::function<Status()> step) const {
+  steps.add([this, step = std::move(step)]() -> Status {
+    if (is_abandoned_ && is_abandoned_())
+      return fail(ErrorCode::kShuttingDown, "the checkpoint was abandoned");
+    return step();
+  });
+}
+
 /// Writes everything before it syncs anything: write-back that has begun for all files takes half
 /// the time of one after the other, because the file system commits them together.
 Status Checkpoint::write_and_sync(const RunAll& run_all) {
   constexpr int kFilesPerStep = 32;  // bounds the temporary files of each thread
   Steps writes;
-  for (Part& part : parts_) writes.add([this, &part] { return write(part); });
+  for (Part& part : parts_) add_step(writes, [this, &part] { return write(part); });
   RETURN_IF_ERROR(writes.run(run_all));
   Steps syncs;
-  for (const Part& part : parts_) syncs.add([&part] { return sync(part); });
+  for (const Part& part : parts_) add_step(syncs, [&part] { return sync(part); });
   for (auto end = deferred_.cbegin(); end != deferred_.cend();) {
     const auto begin = end;
     std::ranges::advance(end, kFilesPerStep, deferred_.cend());
-    syncs.add([this, begin, end] { return replace(begin, end); });
+    add_step(syncs, [this, begin, end] { return replace(begin, end); });
   }
   for (const auto& [path, file] : deferred_) directories_.insert(directory_of(path));
   RETURN_IF_ERROR(syncs.run(run_all));
@@ -73,7 +82,7 @@ Status Checkpoint::write_and_sync(const RunAll& run_all) {
   }
   Steps names;
   for (const std::string& path : directories_)
-    names.add([this, path] { return files_.sync_directory(path); });
+    add_step(names, [this, path] { return files_.sync_directory(path); });
   return names.run(run_all);
 }
 

@@ -24,8 +24,12 @@ class Checkpoint {
   Checkpoint(FileSystem& files, WriterLogs& logs, DeferredFiles deferred, OffsetFiles offsets,
              std::string reserve_directory);
 
-  /// Blocks.
-  void run(const RunAll& run_all);
+  /// About how many syncs run() makes. Requires: run() has not begun.
+  [[nodiscard]] std::size_t estimated_syncs() const { return 3 * parts_.size() + deferred_.size(); }
+
+  /// Blocks. Once `is_abandoned` returns true, it returns early and leaves the files as a crash
+  /// would; the writer must not be used afterwards. The threads of `run_all` call that function.
+  void run(const RunAll& run_all, std::function<bool()> is_abandoned = nullptr);
   [[nodiscard]] const Status& status() const { return status_; }
   /// The offset files, which are written only if status() is a success.
   [[nodiscard]] const OffsetFiles& offsets() const { return offsets_; }
@@ -50,6 +54,7 @@ class Checkpoint {
 
   void save_logs(const RunAll& run_all);
   bool attempt(const RunAll& run_all);
+  void add_step(Steps& steps, std::function<Status()> step) const;
   Status write_and_sync(const RunAll& run_all);
   Status replace(DeferredFiles::const_iterator begin, DeferredFiles::const_iterator end);
   Result<StagedFile> stage(const std::string& path, const DeferredFile& file);
@@ -65,6 +70,7 @@ class Checkpoint {
   std::set<std::string> directories_;
   Status status_;
   Status offsets_status_;
+  std::function<bool()> is_abandoned_;
 };
 
 }  // namespace millrace::storage

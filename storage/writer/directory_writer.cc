@@ -155,6 +155,7 @@ void DirectoryWriter::write_failed(WriterLog& log, const AppendOp& op, const Err
   if (error.code != ErrorCode::kNoSpace) return fence(error);
   // A partial write is removed; truncating needs no space.
   if (!check(op.segment->log->truncate(op.position))) return;
+  log.has_memory_writes = true;  // so that the flush that follows syncs the truncation
   log.generation_min = op.log.generation + 1;
   events_.push_back(LogWriteFailed{op.log, error, log.written_end});
 }
@@ -186,8 +187,8 @@ void DirectoryWriter::execute(WriterLog& log, DeleteSegmentsOp& op) {
 }
 
 void DirectoryWriter::execute(WriterLog& log, FlushOp& op) {
-  if (log.restarting) return;  // nothing is left to sync
-  log.flushing = true;
+  if (log.restarting) return;            // nothing is left to sync
+  log.flushing = log.has_memory_writes;  // rounds make the other appends durable anyway
   want_round(op.log.id, log, op.log);
 }
 
@@ -249,8 +250,10 @@ bool DirectoryWriter::wants_checkpoint() const {
                     std::max(kCheckpointEveryBytes, journal_.bytes());
   if (journal_full_ || file_changes_.lacks_space()) return true;
   if (low && journal_.fill() > kUrgentCheckpointFill) return true;
+  // A flush would have to wait for the checkpoint.
+  const auto is_flushing = [&](const TopicPartitionId& id) { return logs_.at(id).flushing; };
   return (checkpoint_awaited_ || low || much || deferred_.size() > kDeferredFilesMax) &&
-         !has_shrinking_backlog();
+         !has_shrinking_backlog() && std::ranges::none_of(waiting_, is_flushing);
 }
 
 bool DirectoryWriter::has_shrinking_backlog() const {
@@ -265,7 +268,7 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   bytes_checkpointed_ = counters_.bytes_written;
   releasable_filling_ =
       file_changes_.needs_journal() ? std::nullopt : std::optional(journal_.filling());
-  has_later_operations_ = is_round_running_ || !waiting_.empty() || !unrecorded_removals_.empty();
+  has_later_operations_ = is_round_running_ || has_unrecorded_operations();
   has_released_journal_ = checkpoint_awaited_ = false;
   const bool may_borrow = std::exchange(may_borrow_space_, false);
   DeferredFiles taken = std::exchange(deferred_, {});

@@ -145,6 +145,10 @@ class DirectoryWriter {
   [[nodiscard]] bool is_checkpointed() const {
     return has_released_journal_ && !has_later_operations_ && !fenced_;
   }
+  /// Whether an operation still waits for a round.
+  [[nodiscard]] bool has_unrecorded_operations() const {
+    return !waiting_.empty() || !unrecorded_removals_.empty();
+  }
   [[nodiscard]] const std::optional<Error>& fenced() const { return fenced_; }
   [[nodiscard]] const WriterCounters& counters() const { return counters_; }
 

@@ -126,9 +126,17 @@ void World::shut_down() {
   }
   settle();
   start_or_finish_checkpoint();
+  if (checkpoint_ && !writer_->has_unrecorded_operations() && random_.chance(1, 3)) {
+    trace(nullptr, "checkpoint is abandoned");
+    checkpoint_->run(run_in_order,
+                     [steps = random_.below(12), done = 0U]() mutable { return done++ >= steps; });
+    return must(directory_->mark_clean(storage::CleanShutdown::kJournaled), "mark the shutdown");
+  }
   if (checkpoint_) start_or_finish_checkpoint();
   deliver();
-  must(directory_->mark_clean(writer_->is_checkpointed()), "mark the shutdown as clean");
+  must(directory_->mark_clean(writer_->is_checkpointed() ? storage::CleanShutdown::kCheckpointed
+                                                         : storage::CleanShutdown::kIncomplete),
+       "mark the shutdown as clean");
 }
 
 /// Power goes.

@@ -132,7 +132,8 @@ Status DirectoryActor::mark_clean() {
   checkpoint->run(run_all);
   writer_->finish_checkpoint(std::move(checkpoint));
   if (const auto& error = writer_->fenced()) return fail(*error);
-  return directory_->mark_clean(writer_->is_checkpointed());
+  return directory_->mark_clean(writer_->is_checkpointed() ? storage::CleanShutdown::kCheckpointed
+                                                           : storage::CleanShutdown::kIncomplete);
 }
 
 void DirectoryActor::hang(Duration time) {

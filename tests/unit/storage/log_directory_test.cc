@@ -240,7 +240,11 @@ TEST_CASE("deletion renames first and frees later") {
 TEST_CASE("the clean marker holds until something is written again") {
   Fixture f;
   REQUIRE_OK(LogDirectory::format(f.files, "/d", f.identity));
+  REQUIRE_OK(f.open()->mark_clean(CleanShutdown::kJournaled));
+  REQUIRE(f.open()->was_clean());
+  REQUIRE(f.open()->needs_journal());
   REQUIRE_OK(f.open()->mark_clean());
+  REQUIRE_FALSE(f.open()->needs_journal());
   REQUIRE(f.open()->was_clean());
   REQUIRE(f.open()->was_clean());  // looking is not touching
   REQUIRE_OK(f.open()->create_journal(kJournalBytesMin, {}));

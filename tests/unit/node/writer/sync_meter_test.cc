@@ -35,6 +35,16 @@ TEST_CASE("the sync time rises with the third slow round and falls with the firs
   REQUIRE(f.ms_after() == 3);
 }
 
+TEST_CASE("the slowest round counts at once, and until three faster ones have followed") {
+  MeteredRounds f;
+  f.meter.begin_round(0, f.now);
+  REQUIRE(f.meter.slowest_time(f.now + milliseconds(300)) == milliseconds(300));
+  f.meter.end_round(f.now += milliseconds(2000));
+  for (int i = 0; i < 3; ++i, f.round(2))
+    REQUIRE(f.meter.slowest_time(f.now) == milliseconds(2000));
+  REQUIRE(f.meter.slowest_time(f.now) == milliseconds(2));
+}
+
 TEST_CASE("large rounds are not slow ones, and a round that hangs counts alone") {
   MeteredRounds f;
   for (int i = 0; i < 3; ++i) f.round(400, 16'000'000);

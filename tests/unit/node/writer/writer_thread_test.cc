@@ -264,7 +264,7 @@ TEST_CASE("finish returns although a restart and the checkpoints keep lacking sp
   node.files->is_full = false;
   REQUIRE(outcome == std::future_status::ready);
   REQUIRE(finished.get());
-  REQUIRE_FALSE(node.writer->is_checkpointed());
+  REQUIRE(node.writer->shutdown_kind() == storage::CleanShutdown::kIncomplete);
 }
 
 TEST_CASE("tasks are run while a commit round waits for the disk") {

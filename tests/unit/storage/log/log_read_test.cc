@@ -227,8 +227,7 @@ TEST_CASE("reading: no byte leaves without its checksums") {
       driver.checkpoint();
       driver.release_indexes();
     } else {
-      driver.log().flush();  // the simulated disk flips what is durable in the file
-      driver.commit();
+      driver.checkpoint();  // the simulated disk flips what is durable in the file
     }
     const auto size = driver.read(Offset(0))->at(0).bytes.size();
     for (std::size_t i = 0; i < size; ++i) {
