@@ -19,7 +19,8 @@ PasswordChecked check_password(const PasswordJob& job) {
 std::optional<PasswordJob> PasswordCheckQueue::take_next() {
   if (is_busy_ || waiting_.empty()) return std::nullopt;
   is_busy_ = true;
-  return std::move(waiting_.extract(waiting_.begin()).mapped());
+  const auto next = waiting_.size() > kInOrderMax ? std::prev(waiting_.end()) : waiting_.begin();
+  return std::move(waiting_.extract(next).mapped());
 }
 
 }  // namespace millrace::broker

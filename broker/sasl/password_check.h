@@ -29,10 +29,13 @@ PasswordChecked check_password(const PasswordJob& job);
 /// authentication attempts cannot starve disk I/O, which uses the same threads.
 class PasswordCheckQueue {
  public:
+  /// While more jobs wait, the newest comes first. The clients of the oldest are about to time out.
+  static constexpr std::size_t kInOrderMax = 32;
+
   void add(PasswordJob job) { waiting_.emplace(job.token, std::move(job)); }
   /// Removes the job of an abandoned request, unless its check has started.
   void drop(std::uint64_t token) { waiting_.erase(token); }
-  /// Removes and returns the oldest job, or returns nullopt if a check is running or no job waits.
+  /// Removes and returns the next job, or returns nullopt if a check is running or no job waits.
   /// A caller that gets a job has to call on_checked() when the check has finished.
   std::optional<PasswordJob> take_next();
   void on_checked() { is_busy_ = false; }

@@ -16,7 +16,7 @@ namespace millrace::node {
 namespace {
 
 constexpr auto kPauseWithoutDescriptors = std::chrono::milliseconds(100);
-constexpr int kAcceptsPerTurn = 64;
+constexpr int kAcceptsPerTurn = 8;
 constexpr auto kRefusalDelay = std::chrono::seconds(1);
 constexpr int kRefusalLinesPerInterval = 3;
 constexpr Duration kRefusalLineInterval = std::chrono::seconds(10);

@@ -29,6 +29,9 @@ constexpr std::size_t kPromptBytes = 128 << 10;
 /// The large responses that may be in the making at once, before their sizes are known.
 constexpr std::uint64_t kUnsizedResponsesMax = 32;
 
+/// A client that looks up less often is urgent, so that its records do not wait behind a storm.
+constexpr std::chrono::seconds kRareLookupInterval{1};
+
 bool is_fetch(std::optional<kafka::ApiKey> api) {
   return api == kafka::ApiKey::kFetch || api == kafka::ApiKey::kShareFetch;
 }
@@ -174,6 +177,11 @@ void Connection::dispatch() {
     host_.handler().on_request({id_, sequence}, context_, std::move(frame));
     const MonotonicTime handled = host_.now();
     timer_.on_handled(handled);
+    host_.on_request(handled);
+    if (has_large_response(last_api_)) {
+      host_.lookup_time().charge(began, handled);
+      last_lookup_at_ = handled;
+    }
     quota_.add_request_time(handled - began);
   }
 }
@@ -193,15 +201,22 @@ bool Connection::try_admit(const SharedBytes& frame) {
   if (awaited_) return false;
   const auto use = memory_use_of(api_of(frame));
   if (!use || std::exchange(is_admitted_, false) ||
-      (!host_.has_waiters(*use) && host_.memory()[*use]->try_admit()))
+      (!host_.has_waiters(*use) && has_room_for(*use)))
     return true;
   await(*use);
   return false;
 }
 
+bool Connection::has_room_for(MemoryUse use) {
+  return (use != MemoryUse::kResponses || host_.lookup_time().has_time(host_.now())) &&
+         host_.memory()[use]->try_admit();
+}
+
 void Connection::await(MemoryUse use) {
   awaited_ = use;
-  host_.resume_later(*this, use);
+  const bool is_urgent = use == MemoryUse::kResponses && last_lookup_at_ &&
+                         host_.now() - *last_lookup_at_ >= kRareLookupInterval;
+  host_.resume_later(*this, use, is_urgent);
 }
 
 void Connection::update_reply_charge() {
@@ -274,7 +289,7 @@ void Connection::continue_reading() {
 
 bool Connection::try_resume() {
   if (draining_) return true;
-  if (waiting_.empty() ? !try_reserve() : !host_.memory()[*awaited_]->try_admit()) return false;
+  if (waiting_.empty() ? !try_reserve() : !has_room_for(*awaited_)) return false;
   awaited_.reset();
   is_admitted_ = !waiting_.empty();
   dispatch();
@@ -368,6 +383,8 @@ void Connection::flush() {
   if (!write_armed_) write_replies();
   if (closed_) return;
   quota_.add_request_time(std::max(began, last_activity_) - began);
+  if (has_large_response(last_api_))
+    host_.lookup_time().charge(began, std::max(began, last_activity_));
   timer_.on_write({began, std::max(began, last_activity_), replies_.in_flight()}, host_.times());
   if (!replies_.has_output()) sending_.end();
   dispatch();

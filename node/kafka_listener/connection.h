@@ -13,6 +13,7 @@
 #include "node/kafka_listener/reply_queue.h"
 #include "node/kafka_listener/request_handler.h"
 #include "node/kafka_listener/request_timer.h"
+#include "node/kafka_listener/time_budget.h"
 #include "node/quota/connection_quota.h"
 
 namespace millrace::node {
@@ -43,10 +44,15 @@ class ConnectionHost {
   [[nodiscard]] virtual RequestHandler& handler() = 0;
   [[nodiscard]] virtual RequestTimes& times() = 0;
   [[nodiscard]] virtual ClientQuotas& quotas() = 0;
+  /// The time for requests with large responses, such as Metadata. Without any, they wait in the
+  /// queue of MemoryUse::kResponses.
+  [[nodiscard]] virtual TimeBudget& lookup_time() = 0;
+  virtual void on_request(MonotonicTime now) = 0;
   /// Output has gathered: call flush() at the end of this turn.
   virtual void flush_later(class Connection& connection) = 0;
-  /// The connection waits for memory: call try_resume() until it succeeds.
-  virtual void resume_later(class Connection& connection, MemoryUse use) = 0;
+  /// The connection waits for memory: call try_resume() until it succeeds. An urgent lookup has a
+  /// queue of its own.
+  virtual void resume_later(class Connection& connection, MemoryUse use, bool is_urgent) = 0;
   /// The client is throttled: call end_throttle() at that time.
   virtual void end_throttle_at(class Connection& connection, MonotonicTime when) = 0;
   /// The stream is closed; destroy the connection once no call into it is on the stack.
@@ -114,6 +120,7 @@ class Connection final : private ByteStream::Events {
   [[nodiscard]] bool may_reserve() const;
   [[nodiscard]] MemoryUse request_queue() const;
   bool try_reserve();
+  bool has_room_for(MemoryUse use);
   void await(MemoryUse use);
   void update_reply_charge();
   void write_replies();
@@ -125,7 +132,8 @@ class Connection final : private ByteStream::Events {
   std::deque<SharedBytes> waiting_;  // received, not handed over yet
   MonotonicTime received_at_;        // of all of them: nothing is read while any waits
   ReplyQueue replies_;
-  std::optional<kafka::ApiKey> last_api_;  // of the request that was dispatched last
+  std::optional<kafka::ApiKey> last_api_;        // of the request that was dispatched last
+  std::optional<MonotonicTime> last_lookup_at_;  // of a request with a large response
   RequestTimer timer_;
   ConnectionQuota quota_;
   std::optional<MonotonicTime> throttle_timer_;  // the last time given to end_throttle_at()

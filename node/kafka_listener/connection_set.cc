@@ -59,9 +59,9 @@ void ConnectionSet::flush_later(Connection& connection) {
   end_turn_later();
 }
 
-void ConnectionSet::resume_later(Connection& connection, MemoryUse use) {
+void ConnectionSet::resume_later(Connection& connection, MemoryUse use, bool is_urgent) {
   const bool is_first = !has_paused();
-  paused_[use].push_back(connection.id());
+  (is_urgent ? urgent_lookups_ : paused_[use]).push_back(connection.id());
   if (is_first) hooks_.paused();
 }
 
@@ -146,7 +146,8 @@ Starvation ConnectionSet::find_starvation() {
 }
 
 bool ConnectionSet::has_paused() const {
-  return std::ranges::any_of(paused_.values, [](const auto& queue) { return !queue.empty(); });
+  return !urgent_lookups_.empty() ||
+         std::ranges::any_of(paused_.values, [](const auto& queue) { return !queue.empty(); });
 }
 
 void ConnectionSet::release_unused_memory() {
@@ -155,12 +156,31 @@ void ConnectionSet::release_unused_memory() {
   for_each([at = now()](Connection& connection) { connection.release_unused_memory(at); });
 }
 
+/// Returns false if the queue is empty, or its first connection has to wait longer.
+bool ConnectionSet::try_resume_first(std::deque<broker::ConnectionId>& queue) {
+  if (queue.empty()) return false;
+  Connection* const connection = find(queue.front());
+  if (connection != nullptr && !connection->try_resume()) return false;
+  queue.pop_front();
+  return true;
+}
+
+void ConnectionSet::resume_lookups() {
+  auto& others = paused_[MemoryUse::kResponses];
+  while (true) {
+    const bool is_urgent = !urgent_lookups_.empty() && (is_urgent_turn_ || others.empty());
+    if (!try_resume_first(is_urgent ? urgent_lookups_ : others)) return;
+    is_urgent_turn_ = !is_urgent;
+  }
+}
+
 void ConnectionSet::resume_paused() {
   release_unused_memory();
-  for (auto& queue : paused_.values) {
-    for (; !queue.empty(); queue.pop_front()) {
-      Connection* const connection = find(queue.front());
-      if (connection != nullptr && !connection->try_resume()) break;
+  for (const MemoryShare& share : kMemoryShares) {
+    if (share.use == MemoryUse::kResponses) {
+      resume_lookups();
+    } else {
+      while (try_resume_first(paused_[share.use])) continue;
     }
   }
 }

@@ -60,6 +60,7 @@ class ConnectionSet final : private ConnectionHost {
   [[nodiscard]] const RequestTimes& request_times() const { return times_; }
 
   [[nodiscard]] std::size_t connection_count() const { return count_.load(); }
+  [[nodiscard]] MonotonicTime last_request_at() const { return last_request_at_.load(); }
   /// Closed for an error since the start.
   [[nodiscard]] std::uint64_t error_count() const { return errors_.load(); }
 
@@ -73,16 +74,24 @@ class ConnectionSet final : private ConnectionHost {
   MutableByteView scratch() override { return scratch_; }
   const ConnectionLimits& limits() const override { return limits_; }
   const ClientMemory& memory() const override { return shared_.memory; }
-  bool has_waiters(MemoryUse use) const override { return !paused_[use].empty(); }
+  bool has_waiters(MemoryUse use) const override {
+    return !paused_[use].empty() || (use == MemoryUse::kResponses && !urgent_lookups_.empty());
+  }
   RequestHandler& handler() override { return handler_; }
   RequestTimes& times() override { return times_; }
   ClientQuotas& quotas() override { return *shared_.quotas; }
+  TimeBudget& lookup_time() override { return lookup_time_; }
+  void on_request(MonotonicTime now) override {
+    last_request_at_.store(now, std::memory_order_relaxed);
+  }
   void flush_later(Connection& connection) override;
   void end_throttle_at(Connection& connection, MonotonicTime when) override;
-  void resume_later(Connection& connection, MemoryUse use) override;
+  void resume_later(Connection& connection, MemoryUse use, bool is_urgent) override;
   void on_closed(Connection& connection, CloseKind kind, const std::string& reason) override;
 
   void release_unused_memory();
+  bool try_resume_first(std::deque<broker::ConnectionId>& queue);
+  void resume_lookups();
   Starvation find_starvation();
   void end_turn_later();
   void end_turn();
@@ -99,13 +108,17 @@ class ConnectionSet final : private ConnectionHost {
   absl::flat_hash_map<broker::ConnectionId, Entry> connections_;
   std::vector<broker::ConnectionId> to_flush_;
   ByMemoryUse<std::deque<broker::ConnectionId>> paused_;
-  ByMemoryUse<MemoryBudget::Decisions> decisions_;  // at the last sweep
+  ByMemoryUse<MemoryBudget::Decisions> decisions_;   // at the last sweep
+  std::deque<broker::ConnectionId> urgent_lookups_;  // take turns with the other lookups
+  bool is_urgent_turn_ = true;
+  TimeBudget lookup_time_;
   MonotonicTime next_release_;
   std::set<std::pair<MonotonicTime, broker::ConnectionId>> throttle_ends_;
   std::vector<Entry> retired_;
   bool end_turn_scheduled_ = false;
   RequestTimes times_;
   LineLimit error_lines_;
+  std::atomic<MonotonicTime> last_request_at_{};
   std::atomic<std::size_t> count_ = 0;
   std::atomic<std::uint64_t> errors_ = 0;
 };

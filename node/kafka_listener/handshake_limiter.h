@@ -1,15 +1,21 @@
 #pragma once
 
+#include <absl/functional/any_invocable.h>
+
 #include <cstddef>
 #include <list>
 
 #include "base/clock.h"
+#include "node/kafka_listener/time_budget.h"
 
 namespace millrace::node {
 
-/// Bounds the cost of connections that have not finished their TLS handshake: memory by the number
-/// of concurrent handshakes, everything else by a timeout. A new client never waits behind stalled
-/// ones: at the limit the oldest handshake is aborted.
+/// Bounds the cost of connections that have not finished their TLS handshake: CPU time by a
+/// TimeBudget, memory by the number of concurrent handshakes, everything else by a timeout. A new
+/// client never waits behind stalled ones: at the limit the oldest handshake is aborted.
+///
+/// Only the first step of a handshake waits for time, and the newest client comes first. So a
+/// client that is admitted authenticates before its own timeout, however many others wait.
 ///
 /// Owner: one loop of the listener; lives on that loop. Pure. Invariants:
 /// 1. At most kConcurrentMax handshakes are in progress.
@@ -19,6 +25,8 @@ class HandshakeLimiter {
   /// A handshake takes some 50 KB.
   static constexpr std::size_t kConcurrentMax = 2000;
   static constexpr Duration kTimeout = std::chrono::seconds(10);
+  /// Queued connections that one resume() ends. The clients of a storm time out together.
+  static constexpr int kEndedPerResumeMax = 8;
 
   /// A connection in its handshake.
   class Stream {
@@ -26,30 +34,56 @@ class HandshakeLimiter {
     virtual ~Stream() = default;
     /// The handshake has timed out or is evicted to make room. The stream must call leave().
     virtual void on_timeout() = 0;
+    /// The queued handshake begins now. Returns false if the client has gone meanwhile.
+    virtual bool on_admitted() = 0;
   };
+  enum class Stage { kSilent, kQueued, kInProgress };
   struct Entry {
     Stream* stream;
     MonotonicTime since;
-    bool has_begun = false;
+    Stage stage = Stage::kSilent;
   };
   using Place = std::list<Entry>::iterator;
 
-  explicit HandshakeLimiter(const Clock& clock) : clock_(clock) {}
+  /// After `on_queued`, resume() is due soon, and again while has_queued().
+  explicit HandshakeLimiter(
+      const Clock& clock, absl::AnyInvocable<void()> on_queued = [] {})
+      : clock_(clock), on_queued_(std::move(on_queued)) {}
 
   /// A client has connected. `stream` stays alive until it leaves.
   Place enter(Stream& stream);
-  /// The client has sent its first bytes, and its handshake begins.
-  void begin(Place place);
+  /// The client has sent its first bytes. Returns false if its handshake is queued instead.
+  bool try_begin(Place place);
+  /// Runs one step of a handshake, and counts its time.
+  template <class Step>
+  auto timed(Step step) {
+    const MonotonicTime began = clock_.now();
+    auto result = step();
+    budget_.charge(began, clock_.now());
+    return result;
+  }
   /// The handshake has finished, or the connection has closed.
   void leave(Place place);
-  /// Aborts the handshakes that have timed out; called about once a second.
+  /// Begins queued handshakes while there is time, and aborts some that have timed out.
+  void resume();
+  /// Aborts the other handshakes that have timed out; called about once a second.
   void sweep();
 
-  [[nodiscard]] std::size_t count() const { return silent_.size() + in_progress_.size(); }
+  [[nodiscard]] bool has_queued() const { return !queued_.empty(); }
+  [[nodiscard]] std::size_t count() const {
+    return silent_.size() + queued_.size() + in_progress_.size();
+  }
 
  private:
+  std::list<Entry>& list_of(Stage stage);
+  void move_to(Stage stage, Place place);
+  void begin(Place place);
+
   const Clock& clock_;
+  absl::AnyInvocable<void()> on_queued_;
+  TimeBudget budget_;
   std::list<Entry> silent_;  // clients that have sent nothing yet
+  std::list<Entry> queued_;
   std::list<Entry> in_progress_;
 };
 

@@ -19,18 +19,19 @@ constexpr auto kResumeInterval = std::chrono::milliseconds(2);
 
 struct KafkaListener::LoopPart {
   LoopPart(Loop& loop, const Clock& clock, const ConnectionLimits& limits,
-           ConnectionSet::Shared shared, RequestHandler& handler)
+           ConnectionSet::Shared shared, RequestHandler& handler, KafkaListener& listener)
       : loop(loop),
         sweep_timer(loop.context()),
         resume_timer(loop.context()),
         throttle_timer(loop.context()),
-        handshakes(clock),
+        handshakes(clock, [this, &listener] { listener.resume_soon(*this); }),
         connections(clock, limits, std::move(shared), handler, {}) {}
 
   Loop& loop;
   boost::asio::steady_timer sweep_timer;
   boost::asio::steady_timer resume_timer;
   boost::asio::steady_timer throttle_timer;
+  bool is_resume_scheduled = false;
   HandshakeLimiter handshakes;
   ConnectionSet connections;
   std::atomic<std::size_t> assigned = 0;  // connections here or on their way
@@ -44,8 +45,9 @@ KafkaListener::KafkaListener(const Clock& clock, Options options, std::shared_pt
       pool_(std::move(pool)),
       quotas_(std::make_shared<ClientQuotas>(options.bursts)) {
   for (const auto& [loop, handler] : parts) {
-    auto part = std::make_unique<LoopPart>(
-        *loop, clock, options.limits, ConnectionSet::Shared{pool_, memory(), quotas_}, *handler);
+    auto part = std::make_unique<LoopPart>(*loop, clock, options.limits,
+                                           ConnectionSet::Shared{pool_, memory(), quotas_},
+                                           *handler, *this);
     part->connections.set_hooks(
         {.later = [loop = loop](Task task) { loop->at_end_of_turn(std::move(task)); },
          .paused = [this, raw = part.get()] { resume_soon(*raw); },
@@ -123,11 +125,14 @@ void KafkaListener::keep_time(LoopPart& part) {
 }
 
 void KafkaListener::resume_soon(LoopPart& part) {
+  if (std::exchange(part.is_resume_scheduled, true)) return;
   part.resume_timer.expires_after(kResumeInterval);
   part.resume_timer.async_wait([this, &part](const boost::system::error_code& error) {
     if (error) return;
     part.connections.resume_paused();
-    if (part.connections.has_paused()) resume_soon(part);
+    part.handshakes.resume();
+    part.is_resume_scheduled = false;
+    if (part.connections.has_paused() || part.handshakes.has_queued()) resume_soon(part);
   });
 }
 
@@ -176,6 +181,12 @@ DurationHistogram KafkaListener::produce_times(std::size_t part) const {
   const RequestTimes& times = parts_[part]->connections.request_times();
   const auto found = times.find(static_cast<std::int16_t>(kafka::ApiKey::kProduce));
   return found == times.end() ? DurationHistogram() : found->second.total;
+}
+
+MonotonicTime KafkaListener::last_request_at() const {
+  MonotonicTime last{};
+  for (const auto& part : parts_) last = std::max(last, part->connections.last_request_at());
+  return last;
 }
 
 KafkaListener::Stats KafkaListener::stats() const {

@@ -73,6 +73,7 @@ class KafkaListener {
 
   /// Any thread.
   [[nodiscard]] Stats stats() const;
+  [[nodiscard]] MonotonicTime last_request_at() const;
   /// Only on the loop of `part`.
   [[nodiscard]] ConnectionSample sample(std::size_t part) const;
   /// Returns the part of sample() that has the total times of Produce requests.

@@ -59,7 +59,9 @@ class TlsStream final : public ByteStream, private HandshakeLimiter::Stream {
  private:
   enum class Phase {
     kSilent,  // the client has sent nothing yet
+    kQueued,  // in the HandshakeLimiter, which calls on_admitted() or on_timeout()
     kHandshake,
+    kAbandoned,  // the client has gone after it was queued
     kOpen,
     kRefused,  // `problem_` says why; the client gets time to read the alert
     kOver,     // refused, and that time has passed
@@ -67,10 +69,14 @@ class TlsStream final : public ByteStream, private HandshakeLimiter::Stream {
   using Kind = IoOutcome::Kind;
 
   void on_timeout() override;
+  bool on_admitted() override;
 
   IoOutcome peek_first_byte();
   void start_handshake();
-  IoOutcome continue_handshake();
+  IoOutcome continue_handshake() {
+    return handshakes_.timed([this] { return do_handshake(); });
+  }
+  IoOutcome do_handshake();
   IoOutcome finish_handshake();
   IoOutcome refuse(std::string problem);
   IoOutcome drain_refused();
@@ -102,6 +108,8 @@ IoOutcome TlsStream::read(std::span<iovec> into) {
     const auto outcome = peek_first_byte();
     if (phase_ != Phase::kHandshake) return outcome;
   }
+  if (phase_ == Phase::kQueued) return {Kind::kWouldBlock};
+  if (phase_ == Phase::kAbandoned) return {Kind::kEnd};
   if (phase_ == Phase::kHandshake) {
     const auto outcome = continue_handshake();
     if (phase_ != Phase::kOpen) return outcome;
@@ -124,19 +132,30 @@ IoOutcome TlsStream::peek_first_byte() {
         "the client does not speak TLS, and this listener does: set security.protocol to SSL or "
         "SASL_SSL in the client");
   }
-  start_handshake();
+  phase_ = Phase::kQueued;
+  if (handshakes_.try_begin(place_.value())) start_handshake();
   return {Kind::kWouldBlock};
 }
 
+bool TlsStream::on_admitted() {
+  socket_.call_soon(&Events::on_readable);
+  if (socket_.has_peer_closed()) {
+    phase_ = Phase::kAbandoned;
+    return false;
+  }
+  start_handshake();
+  if (continue_handshake().kind == Kind::kEnd) phase_ = Phase::kAbandoned;
+  return true;
+}
+
 void TlsStream::start_handshake() {
-  handshakes_.begin(place_.value());
   ssl_.reset(SSL_new(server_->context.get()));
   CHECK(ssl_ && SSL_set_fd(ssl_.get(), socket_.descriptor()) == 1);
   SSL_set_accept_state(ssl_.get());
   phase_ = Phase::kHandshake;
 }
 
-IoOutcome TlsStream::continue_handshake() {
+IoOutcome TlsStream::do_handshake() {
   read_needs_write_ = false;
   ERR_clear_error();
   const int result = SSL_do_handshake(ssl_.get());
@@ -261,6 +280,7 @@ IoOutcome TlsStream::write_records(std::span<const iovec> from) {
 }
 
 void TlsStream::wait_readable() {
+  if (phase_ == Phase::kQueued) return;
   if (std::exchange(has_more_, false)) {
     socket_.call_soon(&Events::on_readable);
   } else if (read_needs_write_) {
@@ -279,6 +299,8 @@ void TlsStream::on_timeout() {
   if (phase_ == Phase::kHandshake) continue_handshake();
   if (phase_ == Phase::kOpen) return;
   leave_handshakes();
+  if (phase_ == Phase::kQueued)
+    problem_ = "so many clients are connecting that the node had no time for this TLS handshake";
   if (problem_.empty()) problem_ = "the client did not finish its TLS handshake in time";
   phase_ = Phase::kOver;
   ssl_.reset();

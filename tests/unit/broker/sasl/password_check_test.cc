@@ -7,6 +7,15 @@ namespace {
 
 using controller::ScramMechanism;
 
+TEST_CASE("password checks: the newest comes first only while many wait") {
+  PasswordCheckQueue queue;
+  for (std::uint64_t token = 1; token <= PasswordCheckQueue::kInOrderMax + 1; ++token)
+    queue.add({token, "made-up", {}});
+  REQUIRE(queue.take_next().value().token == PasswordCheckQueue::kInOrderMax + 1);
+  queue.on_checked();
+  REQUIRE(queue.take_next().value().token == 1);
+}
+
 TEST_CASE("password check: one matching credential is enough, and a fake one never matches") {
   const auto credential = make_credential(ScramHash::kSha512, "pencil");
   PasswordJob job{7, "pencil", {}};

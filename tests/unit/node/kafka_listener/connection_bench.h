@@ -13,12 +13,14 @@ class TestHandler final : public RequestHandler {
                   SharedBytes frame) override {
     principals.push_back(context.principal);
     quota = context.quota;
+    on_each();
     requests.emplace_back(id, std::move(frame));
   }
   void on_connection_closed(broker::ConnectionId connection) override {
     closed.push_back(connection.value());
   }
   std::deque<std::pair<broker::RequestId, SharedBytes>> requests;
+  std::function<void()> on_each = [] {};
   std::vector<std::string> principals;
   broker::ClientQuota* quota = nullptr;  // of the last request
   std::vector<std::uint64_t> closed;

@@ -1,5 +1,6 @@
 #include "node/kafka_listener/handshake_limiter.h"
 
+#include <algorithm>
 #include <deque>
 
 #include "tests/support/catch.h"
@@ -16,7 +17,11 @@ struct HandClock final : Clock {
 struct Client final : HandshakeLimiter::Stream {
   explicit Client(HandshakeLimiter& all) : all(all), place(all.enter(*this)) {}
   void on_timeout() override { leave(); }
-  void begin() { all.begin(place); }
+  bool on_admitted() override {
+    is_admitted = true;
+    return true;
+  }
+  void begin() { is_admitted = all.try_begin(place); }
   void leave() {
     all.leave(place);
     is_gone = true;
@@ -24,6 +29,7 @@ struct Client final : HandshakeLimiter::Stream {
 
   HandshakeLimiter& all;
   HandshakeLimiter::Place place;
+  bool is_admitted = false;
   bool is_gone = false;
 };
 
@@ -41,6 +47,42 @@ TEST_CASE("ten thousand half-finished handshakes cost no more than their number 
   clock.at += HandshakeLimiter::kTimeout;
   all.sweep();
   REQUIRE(all.count() == 0);
+}
+
+TEST_CASE("handshakes wait for time, the newest first, and the rest time out a few at a time") {
+  HandClock clock;
+  int wake_ups = 0;
+  HandshakeLimiter all(clock, [&] { ++wake_ups; });
+  all.timed([&] { return clock.at += TimeBudget::kSlice; });
+  struct CostlyClient final : HandshakeLimiter::Stream {
+    CostlyClient(HandshakeLimiter& all, HandClock& clock)
+        : all(all), clock(clock), place(all.enter(*this)) {}
+    void on_timeout() override { all.leave(place); }
+    bool on_admitted() override {
+      all.timed([&] { return clock.at += TimeBudget::kSlice; });
+      all.leave(place);
+      return is_admitted = true;
+    }
+    HandshakeLimiter& all;
+    HandClock& clock;
+    HandshakeLimiter::Place place;
+    bool is_admitted = false;
+  };
+  std::deque<CostlyClient> clients;
+  for (int i = 0; i < 100; ++i)
+    REQUIRE_FALSE(all.try_begin(clients.emplace_back(all, clock).place));
+  REQUIRE(wake_ups == 1);
+  for (std::size_t turn = 1; turn <= 3; ++turn) {
+    clock.at += TimeBudget::kSlice;
+    all.resume();
+    REQUIRE(all.count() == 100 - turn);
+    REQUIRE(clients[100 - turn].is_admitted);
+  }
+  clock.at += HandshakeLimiter::kTimeout;
+  all.resume();
+  REQUIRE(all.count() == 97 - HandshakeLimiter::kEndedPerResumeMax);
+  while (all.has_queued()) all.resume();
+  REQUIRE(std::ranges::count(clients, true, &CostlyClient::is_admitted) == 3);
 }
 
 TEST_CASE("a client that is silent, or alone, has the whole time") {

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+
+#include "base/clock.h"
+
+namespace millrace::node {
+
+/// Limits one kind of work to half of a loop's time, in slices so short that appends and
+/// replication hardly wait for it. A value without a clock.
+class TimeBudget {
+ public:
+  /// The work may run for this long without a pause, and finish the step that it has begun.
+  static constexpr Duration kSlice = std::chrono::milliseconds(2);
+  /// A longer step has usually waited for the CPU, so it counts as this long.
+  static constexpr Duration kDebtMax = std::chrono::milliseconds(5);
+
+  [[nodiscard]] bool has_time(MonotonicTime now) const { return credit_at(now) > Duration(0); }
+  /// The work has run from `began` until `now`.
+  void charge(MonotonicTime began, MonotonicTime now) {
+    credit_ = std::max(credit_at(began) - (now - began), -kDebtMax);
+    as_of_ = now;
+  }
+
+ private:
+  /// A pause earns as much time as it lasts.
+  [[nodiscard]] Duration credit_at(MonotonicTime now) const {
+    return std::min(credit_ + (now - as_of_), kSlice);
+  }
+
+  Duration credit_ = kSlice;
+  MonotonicTime as_of_{};
+};
+
+}  // namespace millrace::node
