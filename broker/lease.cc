@@ -29,6 +29,7 @@ LeaseState Lease::state_at(MonotonicTime now) const {
   for (const auto& [node, until] : reachable_until) {
     if (now >= until) state.unreachable.push_back(node);
   }
+  if (state.is_expired) state.stopped = stopped;
   return state;
 }
 
@@ -40,6 +41,23 @@ MonotonicTime Lease::next_change(MonotonicTime now) const {
     }
   }
   return next;
+}
+
+LeaseState LeaseTracker::update(MonotonicTime now) {
+  LeaseState state = lease_.state_at(now);
+  // The time counts from now, because a process that was paused has had no chance of a renewal.
+  const bool has_new_loss = state.is_expired || last_.is_expired
+                                ? !last_.is_expired
+                                : !std::ranges::includes(last_.unreachable, state.unreachable);
+  // A node that was stopped is probably about to restore the quorum.
+  const bool has_returning_node =
+      state.is_expired && !std::ranges::includes(state.stopped, last_.stopped);
+  if (has_new_loss || has_returning_node) renewal_deadline_ = now + kLeaseRenewalTime;
+  state.awaits_renewal =
+      (state.is_expired || !state.unreachable.empty()) && now < renewal_deadline_;
+  next_change_ = lease_.next_change(now);
+  if (state.awaits_renewal) next_change_ = std::min(next_change_, renewal_deadline_);
+  return last_ = std::move(state);
 }
 
 }  // namespace millrace::broker

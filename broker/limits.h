@@ -107,6 +107,9 @@ inline constexpr std::chrono::milliseconds kIsrCheckInterval{100};
 /// A follower that lags for this long is removed from the ISR if min.insync.replicas members
 /// remain, because producers wait for it. Otherwise the limit is replica.lag.time.max.ms.
 inline constexpr std::chrono::milliseconds kReplicaStallMax{1500};
+/// Both limits are at least this many times the leader's own DiskLatency, so that slow volumes on
+/// all nodes change no ISR. A follower may need two commit rounds of two syncs each.
+inline constexpr int kReplicaStallSyncs = 5;
 /// If the leader's own read, or its whole loop, stalls for this long, the lag of its followers
 /// counts from the end of the stall.
 inline constexpr std::chrono::milliseconds kLeaderStallTime{500};

@@ -95,7 +95,9 @@ std::set<TopicPartitionId> MetadataView::changed_partitions() const {
 HostedPartitions MetadataView::hosted_by(ShardIndex shard, std::size_t shard_count, Offset made_end,
                                          const std::vector<OpenedLog>& opened) {
   HostedPartitions hosted;
-  std::set<TopicPartitionId> waiting = std::exchange(not_made_, {});
+  std::set<TopicPartitionId> waiting;
+  if (std::exchange(made_end_, made_end) != made_end || concerns_all_partitions_)
+    waiting.swap(not_made_);
   if (concerns_all_partitions_) {
     for (const controller::Topic* topic : image_->topics()) {
       for (PartitionIndex index(0); std::cmp_less(index.value(), topic->partitions.size());

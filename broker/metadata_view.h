@@ -13,6 +13,7 @@
 #include "broker/lease.h"
 #include "broker/partition/hosted_partition.h"
 #include "broker/racks.h"
+#include "broker/recently_fenced.h"
 #include "broker/shard_events.h"
 #include "broker/topic_traits.h"
 #include "controller/metadata/image.h"
@@ -50,7 +51,7 @@ class MetadataView {
   const TopicTraits& traits(const controller::Topic& topic);
 
   /// Returns the partitions of `shard` that the last take() may have changed, that have a log in
-  /// `opened`, or that were waiting for their directories. Call it after each take(), always for
+  /// `opened`, or whose directories may be new. Call it after each take(), always for
   /// the same shard. For `made_end`, see MetadataPublished::made_end.
   HostedPartitions hosted_by(ShardIndex shard, std::size_t shard_count, Offset made_end,
                              const std::vector<OpenedLog>& opened);
@@ -69,6 +70,8 @@ class MetadataView {
   [[nodiscard]] std::vector<NodeId> offline_replicas(const TopicPartitionId& id,
                                                      const controller::Partition& state) const;
   [[nodiscard]] bool is_offline_here(const TopicPartitionId& id) const;
+
+  [[nodiscard]] RecentlyFenced& recently_fenced() { return recently_fenced_; }
 
   void set_disk(DiskSlowness disk) { disk_ = std::move(disk); }
   [[nodiscard]] const DiskSlowness& disk() const { return disk_; }
@@ -104,8 +107,10 @@ class MetadataView {
   std::vector<controller::TopicChange> topic_changes_;
   bool concerns_all_partitions_ = false;  // the last change
   std::set<TopicPartitionId> not_made_;   // hosted partitions that wait for their directories
+  Offset made_end_;
   std::map<TopicId, TopicTraits> traits_;
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
+  RecentlyFenced recently_fenced_;
   LeaseState lease_;
   bool is_stepping_down_ = false;
   DiskSlowness disk_;

@@ -27,6 +27,15 @@ void add_expired_lease(const MetadataView& metadata, health::NodeCondition& to) 
        /*is_warning=*/false});
 }
 
+void add_cpu_starvation(const DiskSlowness& slowness, health::NodeCondition& to) {
+  if (!slowness.is_cpu_starved) return;
+  to.findings.push_back({"cpu_starved",
+                         "it is starved of CPU, so it is a leader or in the ISR only where it is "
+                         "needed: " +
+                             slowness.reason + "; raise its CPU limit, or move other programs away",
+                         /*is_warning=*/false});
+}
+
 void add_missing_bucket(const ShardConfig& config, const MetadataView& metadata,
                         health::NodeCondition& to) {
   if (config.tier) return;
@@ -52,7 +61,7 @@ health::NodeCondition node_condition_of(const ShardConfig& config, const Metadat
   health::NodeCondition condition;
   if (config.add_condition) config.add_condition(condition);
   const DiskSlowness& disk = metadata.disk();
-  condition.slow_disk = disk.hang.empty() ? disk.reason : disk.hang;
+  condition.slow_disk = disk.hang.empty() && !disk.is_cpu_starved ? disk.reason : disk.hang;
   condition.has_authorizer = config.authorizer != nullptr;
   if (config.links) condition.links = config.links();
   condition.throttles = describe_throttles(
@@ -60,6 +69,7 @@ health::NodeCondition node_condition_of(const ShardConfig& config, const Metadat
   condition.topics_to_recompress = topics_to_recompress(metadata);
   condition.unknown_racks = metadata.racks().unknown();
   add_expired_lease(metadata, condition);
+  add_cpu_starvation(disk, condition);
   add_missing_bucket(config, metadata, condition);
   return condition;
 }

@@ -60,7 +60,7 @@ class Shard::Impl {
     context_.now = now;
     host_.begin(now);
     groups_.begin_event();
-    if (now.mono >= next_lease_change_) update_lease();
+    if (now.mono >= lease_.next_change()) update_lease();
     action();
     drain_output();
     while (!mail_.empty()) {
@@ -112,7 +112,8 @@ class Shard::Impl {
     counters_.producers = host_.producers().producers();
     counters_.producers_evicted = host_.producers().evictions();
     counters_.scrubbed_bytes = host_.scrubbed_bytes();
-    counters_.is_disk_slow = !context_.metadata.disk().reason.empty();
+    counters_.is_disk_slow = context_.metadata.disk().is_demoted_for_disk();
+    counters_.is_cpu_starved = context_.metadata.disk().is_cpu_starved;
     counters_.is_disk_hung = !context_.metadata.disk().hang.empty();
     groups_.add_counters(counters_);
     transactions_.add_counters(counters_);
@@ -281,12 +282,13 @@ class Shard::Impl {
     update_slowness();
     update_lease();
   }
+  void on(DiskLatency& latency) { host_.set_disk_latency(latency.peak); }
   void update_slowness() {
     context_.metadata.set_stepping_down(steps_down_until_.has_value());
     host_.set_disk_slow(!context_.metadata.disk().reason.empty(), steps_down_until_.has_value());
   }
   void on(Lease& lease) {
-    lease_ = std::move(lease);
+    lease_.set_lease(std::move(lease));
     update_lease();
   }
   /// A node that is demoted for a hung disk cannot store the metadata with the new leaders, so it
@@ -294,9 +296,8 @@ class Shard::Impl {
   void update_lease() {
     const DiskSlowness& disk = context_.metadata.disk();
     const bool is_hung = !disk.reason.empty() && !disk.hang.empty();
-    LeaseState state =
-        is_hung ? LeaseState{.is_expired = true} : lease_.state_at(context_.now.mono);
-    next_lease_change_ = lease_.next_change(context_.now.mono);
+    LeaseState state = lease_.update(context_.now.mono);
+    if (is_hung) state = {.is_expired = true};
     if (state == context_.metadata.lease()) return;
     context_.metadata.set_lease(state);
     host_.set_lease(std::move(state));
@@ -304,6 +305,7 @@ class Shard::Impl {
   void on(MetadataPublished& published) {
     if (context_.metadata.take(std::move(published.image)))
       take_settings(context_.metadata.settings());
+    context_.metadata.recently_fenced().on_image(context_.metadata.image(), context_.now.mono);
     host_.set_supports_scrub_requests(context_.metadata.image().version_level() >=
                                       controller::kDiskFaultsVersion);
     const Racks& racks = context_.metadata.racks();
@@ -416,8 +418,7 @@ class Shard::Impl {
   BackupHost backups_{tiers_.context(), groups_};
   std::deque<ShardMessage> mail_;
   bool is_handling_ = false;
-  Lease lease_;
-  MonotonicTime next_lease_change_ = MonotonicTime::max();
+  LeaseTracker lease_;
   std::optional<MonotonicTime> steps_down_until_;
   ShardCounters counters_;
 };

@@ -168,6 +168,7 @@ struct ShardCounters {
   std::uint64_t scrubbed_bytes = 0;
   std::uint64_t damage_found = 0;  // replicas, by any read
   bool is_disk_slow = false;
+  bool is_cpu_starved = false;
   bool is_disk_hung = false;
   ObjectCounters remote_copies;
   ObjectCounters remote_fetches;

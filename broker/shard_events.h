@@ -65,6 +65,14 @@ struct DiskSlowness {
   /// Describes the disk operation that hangs. If `reason` is empty, the node reports the hang but
   /// is not demoted.
   std::string hang{};
+  bool is_cpu_starved = false;  // `reason` is about the CPU instead
+
+  [[nodiscard]] bool is_demoted_for_disk() const { return !reason.empty() && !is_cpu_starved; }
+};
+
+/// The longest time among this node's last commit rounds.
+struct DiskLatency {
+  Duration peak;
 };
 
 /// The response to a SourceRequest, without its length. After an error the connection is closed.
@@ -93,10 +101,10 @@ struct HealthResponse {
 };
 
 /// An event that concerns the whole shard. The Shard passes it to the parts that need it.
-struct ShardEvent
-    : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked, RecordsChecked,
-                   MetadataPublished, Lease, DiskSlowness, ReplicaMessages, ReplicaStreamChanged,
-                   SourceResponse, ObjectDone, HealthRequest, HealthResponse> {
+struct ShardEvent : std::variant<OfflineChanged, CommandDone, PasswordChecked, BearerTokenChecked,
+                                 RecordsChecked, MetadataPublished, Lease, DiskSlowness,
+                                 DiskLatency, ReplicaMessages, ReplicaStreamChanged, SourceResponse,
+                                 ObjectDone, HealthRequest, HealthResponse> {
   using variant::variant;
 };
 

@@ -91,7 +91,8 @@ Context Controller::context_of(const MetadataImage& image, const Settings& setti
           active_->unreadable,
           now,
           active_->producer_ids_start,
-          voters_};
+          voters_,
+          voter_directories_};
 }
 
 Plan Controller::plan_command(const Command& command, MonotonicTime now) {
@@ -161,7 +162,10 @@ void Controller::count_timed_out(const MetadataTransaction& records, MonotonicTi
 }
 
 std::optional<MonotonicTime> Controller::next_deadline() const {
-  return is_active() && !failed_ ? active_->liveness.next_run() : std::nullopt;
+  if (!is_active() || failed_) return std::nullopt;
+  const auto of_sessions = active_->liveness.next_run();
+  const auto of_elections = active_->serving.repeat_at();
+  return of_sessions && of_elections ? std::min(of_sessions, of_elections) : of_sessions;
 }
 
 void Controller::append(const MetadataTransaction& records) {

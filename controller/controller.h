@@ -62,7 +62,10 @@ class Controller {
   std::optional<Uuid> new_command_id();
 
   /// The voters of the quorum, of which some may not have registered yet.
-  void set_voters(std::vector<NodeId> voters) { voters_ = std::move(voters); }
+  void set_voters(std::vector<NodeId> voters, std::vector<DirectoryId> directories) {
+    voters_ = std::move(voters);
+    voter_directories_ = std::move(directories);
+  }
 
   // Standby.
 
@@ -147,6 +150,7 @@ class Controller {
   Random random_;
   RecentCommands recent_{committed_->end_offset()};  // up to the end of speculative()
   std::vector<NodeId> voters_;
+  std::vector<DirectoryId> voter_directories_;
   std::optional<Active> active_;
   std::optional<Error> failed_;
   std::uint64_t timed_out_heartbeats_ = 0;

@@ -114,7 +114,7 @@ constexpr SettingSpec kSettings[] = {
   {"producer.id.expiration.ms", kInt, "86400000", kCluster, kWorks, "The state of an idle producer expires after this long.", kFromOne},
   {"producer.id.expiration.check.interval.ms", kInt, "600000", kCluster, kNoEffect, "How often Kafka checks for expired producers.", kFromOne},
   // Replication
-  {"replica.lag.time.max.ms", kLong, "5000", kNode, kWorks, "A replica that lags this long leaves the ISR; after only 1.5 s if min.insync.replicas remain without it.", kFromOne, "", "30000"},
+  {"replica.lag.time.max.ms", kLong, "5000", kNode, kWorks, "A replica that lags this long leaves the ISR; after only 1.5 s if min.insync.replicas remain without it. Both limits grow while the leader's own disk is slow.", kFromOne, "", "30000"},
   {"num.replica.fetchers", kInt, "1", kCluster, kNoEffect, "Streams of replication.", kFromOne},
   {"unclean.leader.election.enable", kBool, "false", kCluster, kNoEffect, "Whether a replica that misses records may be elected automatically. It never is: an operator has to elect it, see millrace partition elect."},
   {"leader.replication.throttled.rate", kLong, "9223372036854775807", kCluster, kWorks, "Bytes per second that a node sends to replicas outside the ISR, for the partitions in leader.replication.throttled.replicas.", kFromZero},

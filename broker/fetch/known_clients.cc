@@ -56,4 +56,12 @@ bool recovers_from_lost_follower(std::string_view name, std::string_view version
   return release >= known->oldest && release[0] <= known->major_max;
 }
 
+bool hangs_after_broker_removal(std::string_view name, std::string_view version) {
+  constexpr ClientRelease kFirstThatRemovesBrokers{2, 10, 0};
+  if (name.find("rdkafka") == std::string_view::npos && !name.starts_with("confluent-kafka-"))
+    return false;
+  return std::ranges::count(kKnownClients, name, &KnownClient::name) == 0 ||
+         parse_client_release(version) >= kFirstThatRemovesBrokers;
+}
+
 }  // namespace millrace::broker

@@ -9,6 +9,10 @@ namespace millrace::broker {
 /// docs/operations/cost.md lists them.
 [[nodiscard]] bool recovers_from_lost_follower(std::string_view name, std::string_view version);
 
+/// Whether the client can hang when a broker leaves the Metadata response: librdkafka does
+/// from 2.10 on. A binding that does not report the library's version counts as recent.
+[[nodiscard]] bool hangs_after_broker_removal(std::string_view name, std::string_view version);
+
 /// Whether the client ignores a follower's NOT_LEADER_OR_FOLLOWER until the leader epoch changes.
 /// It returns to the leader only when the connection closes.
 [[nodiscard]] inline bool stays_with_rejecting_follower(std::string_view name) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/disconnects.h"
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/share_forwarding.h"
 
@@ -151,11 +152,14 @@ bool PendingShareRequest::try_finish(HandlerContext& context) {
     return has_to_ask_elsewhere(context.metadata(), each.first, each.second.acquired.outcome.error);
   });
   if (is_misdirected && !has_records) {
-    context.close(call_, kAskElsewhere);
-  } else {
-    for (const auto& [id, result] : results_) note_charged_records(call_, result.acquired.batches);
-    reply(context);
+    if (may_reach_new_leader(context, call_)) {
+      context.close(call_, kAskElsewhere);
+      return true;
+    }
+    if (!has_waited_) return false;  // the consumer would fetch again at once
   }
+  for (const auto& [id, result] : results_) note_charged_records(call_, result.acquired.batches);
+  reply(context);
   return true;
 }
 

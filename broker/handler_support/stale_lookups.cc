@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/handler_support/disconnects.h"
+
 namespace millrace::broker {
 
 bool may_have_new_leader(const MetadataView& metadata, const controller::Partition& state) {
@@ -13,6 +15,7 @@ bool may_have_new_leader(const MetadataView& metadata, const controller::Partiti
 }
 
 bool admit_stale_lookup(HandlerContext& context, const Call& call) {
+  if (!may_reach_new_leader(context, call)) return true;
   auto& [count, last] = context.clients().stale_lookups(call.id.connection);
   if (context.now().mono - std::exchange(last, context.now().mono) > kStaleLookupMemory) count = 0;
   if (++count <= kStaleLookupsMax) return true;

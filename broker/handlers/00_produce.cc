@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/handler_support/client_traffic.h"
+#include "broker/handler_support/disconnects.h"
 #include "broker/handler_support/leader_hints.h"
 #include "broker/handler_support/transaction_forwarding.h"
 #include "broker/partition/mirror_checks.h"
@@ -108,7 +109,7 @@ class PendingProduce final : public PendingRequestFor<AppendResponse> {
                         response_.node_endpoints);
       }
     }
-    if (is_misdirected && !has_stored) {
+    if (is_misdirected && !has_stored && may_reach_new_leader(context, call_)) {
       context.close(call_, kAskElsewhere);
     } else if (acks_ != 0) {
       context.reply(call_, response_);

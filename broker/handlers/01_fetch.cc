@@ -5,6 +5,7 @@
 #include <set>
 
 #include "broker/handler_support/client_traffic.h"
+#include "broker/handler_support/disconnects.h"
 #include "broker/handler_support/fetch_admission.h"
 #include "broker/handler_support/fetch_quota.h"
 #include "broker/handler_support/fetch_scope.h"
@@ -344,8 +345,10 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
     record_bytes += data.records->size();
     note_charged_records(call_, *data.records);
     count(context, one, data);
-    if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code))
-      return context.close(call_, kAskElsewhere);
+    if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code)) {
+      if (may_reach_new_leader(context, call_)) return context.close(call_, kAskElsewhere);
+      is_early = true;  // the consumer would fetch again at once
+    }
     if (consumer_.needs_disconnect &&
         is_rejected_by_follower(context.metadata(), one, data.error_code))
       return context.close(

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/utf8.h"
+#include "broker/fetch/known_clients.h"
 #include "broker/handler_support/lookup.h"
 #include "broker/handler_support/mutation_quota.h"
 #include "broker/handler_support/stale_lookups.h"
@@ -26,6 +27,16 @@ constexpr std::int16_t kFirstWithListenerNotFound = 6;
 
 using TopicAnswer = MetadataResponse::MetadataResponseTopic;
 
+/// Whether the response also lists the brokers that were fenced lately. Producers and consumers
+/// name their topics. Admin clients mostly do not, and would send requests to every listed broker.
+bool lists_fenced_brokers(HandlerContext& context, const Call& call,
+                          const MetadataRequest& request) {
+  if (!request.topics || request.topics->empty()) return false;
+  const auto& [name, version] = context.clients().software(call.id.connection);
+  return hangs_after_broker_removal(name, version) &&
+         !context.clients().lists_groups(call.id.connection);
+}
+
 /// Makes one answer out of the shard's image.
 class Answering {
  public:
@@ -34,7 +45,9 @@ class Answering {
         metadata_(context.metadata()),
         access_(context.access(call)),
         call_(call),
-        request_(request) {}
+        request_(request),
+        now_(context.now().mono),
+        lists_fenced_(lists_fenced_brokers(context, call, request)) {}
 
   MetadataResponse answer() {
     response_.cluster_id = metadata_.image().full_cluster_id().to_string();
@@ -64,7 +77,9 @@ class Answering {
 
   void add_brokers() {
     for (const auto& [id, broker] : metadata_.image().brokers()) {
-      const controller::Endpoint* const at = metadata_.endpoint(id, call_.context.listener);
+      if (broker.fenced && !(lists_fenced_ && metadata_.recently_fenced().contains(id, now_)))
+        continue;
+      const controller::Endpoint* const at = find_endpoint(broker, call_.context.listener);
       if (at != nullptr) add_broker(broker, *at);
     }
     if (response_.brokers.empty()) add_fenced_self();
@@ -173,6 +188,8 @@ class Answering {
   const Access access_;
   const Call& call_;
   const MetadataRequest& request_;
+  const MonotonicTime now_;
+  const bool lists_fenced_;
   MetadataResponse response_;
   // As in Kafka, a name or an id that the request repeats is in the response once.
   std::set<std::string_view> names_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/coordination/coordinator_topics.h"
+#include "broker/handler_support/disconnects.h"
 #include "broker/handler_support/internal_topics.h"
 #include "broker/handler_support/stale_lookups.h"
 #include "broker/handler_support/transaction_forwarding.h"
@@ -170,7 +171,8 @@ void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorR
     return metadata.may_be_replaced(topic->partitions[kind->index_of(*topic, key)]);
   };
   // As long as the connection is open, the client would go on asking here.
-  if (topic != nullptr && any_key(call, request, may_be_elsewhere)) {
+  if (topic != nullptr && any_key(call, request, may_be_elsewhere) &&
+      may_reach_new_leader(context, call)) {
     return context.close(call,
                          "this node is cut off from the controller or has a slow disk, and another "
                          "one may be the coordinator");

@@ -119,9 +119,10 @@ Status LocalReplica::check_not_superseded() const {
                           !is_internal_topic(topic);
   if (!steps_down && !lacks_lease()) return {};
   if (context.is_disk_slow) {
-    return fail(ErrorCode::kNotLeaderOrFollower,
-                fmt::format("the disk of node {} is slow, and another node will lead {}-{}",
-                            context.node.value(), topic, id.partition.value()));
+    return fail(
+        ErrorCode::kNotLeaderOrFollower,
+        fmt::format("node {} has a slow disk or too little CPU, and another node will lead {}-{}",
+                    context.node.value(), topic, id.partition.value()));
   }
   return fail(
       ErrorCode::kNotLeaderOrFollower,

@@ -12,11 +12,17 @@ namespace millrace::broker {
 
 namespace {
 
-/// A hand-over may take as long as an in-sync replica may lack records.
-constexpr std::chrono::milliseconds kHandOverMax = kReplicaStallMax;
+/// A hand-over may take as long as an in-sync replica may lack records. A demoted leader does not
+/// wait longer for its own slow disk.
+Duration hand_over_time_max(const PartitionContext& context) {
+  return context.is_disk_slow ? kReplicaStallMax : context.isr_limits.stall_max;
+}
+
 /// A hand-over ends after this long without progress: the other node may not have the new metadata,
 /// or may have failed unnoticed.
-constexpr std::chrono::milliseconds kHandOverStallMax{500};
+Duration hand_over_stall_max(const PartitionContext& context) {
+  return hand_over_time_max(context) / 3;
+}
 
 void count_isr_change(const LeaderAndIsr& before, const LeaderAndIsr& after, ShardOutput& output) {
   const auto remaining = static_cast<std::size_t>(
@@ -69,7 +75,8 @@ void Partition::change_leadership(const LeaderAndIsr& leadership) {
     hand_over_->next = leadership;
   } else if (leadership.leader != replica_.leadership.leader &&
              leadership.leader_epoch > replica_.leadership.leader_epoch) {
-    hand_over_ = HandOver{leadership, std::nullopt, now + kHandOverMax, now + kHandOverStallMax};
+    hand_over_ = HandOver{leadership, std::nullopt, now + hand_over_time_max(context_),
+                          now + hand_over_stall_max(context_)};
   } else {
     return apply_leadership(leadership);
   }
@@ -112,7 +119,7 @@ bool Partition::continues_hand_over() {
   }
   if (progress > hand_over_->progress) {
     hand_over_->progress = progress;
-    hand_over_->progress_deadline = context_.now.mono + kHandOverStallMax;
+    hand_over_->progress_deadline = context_.now.mono + hand_over_stall_max(context_);
   }
   return context_.now.mono < std::min(hand_over_->deadline, hand_over_->progress_deadline);
 }
@@ -165,6 +172,12 @@ void Partition::become_follower() {
   follower()->follow({leadership.leader, leadership.leader_epoch,
                       context_.connected_leaders.contains(leadership.leader)},
                      is_replica ? context_.own_broker_epoch() : kNoBrokerEpoch);
+}
+
+bool Partition::may_accept_soon() const {
+  if (hand_over_) return hand_over_->next.leader == context_.node;
+  return context_.lease.awaits_renewal && !context_.is_disk_slow && leader() != nullptr &&
+         replica_.lacks_lease();
 }
 
 bool Partition::awaits_followers() const {

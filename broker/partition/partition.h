@@ -56,6 +56,9 @@ class Partition {
   /// still has to hand its records over to the leader that `leadership` names.
   bool try_leave(const LeaderAndIsr& leadership);
   [[nodiscard]] bool is_handing_over() const { return hand_over_.has_value(); }
+  /// Whether the replica would reject an append now, but probably not in a moment: it is the new
+  /// leader in a hand-over, or a leader that waits for the renewal of its lease.
+  [[nodiscard]] bool may_accept_soon() const;
   /// Whether this replica still has records to replicate: it is the leader and in-sync followers
   /// have not acknowledged its whole log, or it is about to become the leader in a hand-over.
   [[nodiscard]] bool awaits_followers() const;

@@ -53,6 +53,7 @@ void PartitionHost::publish_changes(Partition& partition) {
   } else {
     with_waiters_.erase(replica.id);
   }
+  if (!partition.may_accept_soon()) held_appends_.release(replica.id);
   replication_.after(partition);
   compaction_.after(partition, context_.output);
   partition.repair().maybe_report();
@@ -65,6 +66,10 @@ void PartitionHost::mark_active(Partition& partition) {
 }
 
 void PartitionHost::finish_event() {
+  for (AppendRequest& request : held_appends_.take_released()) {
+    Partition* const partition = find(request.id);
+    append(partition, std::move(request));
+  }
   for (ReadFailure& failure : std::exchange(context_.read_failures, {})) {
     if (Partition* const partition = find(failure.id)) {
       partition->repair().on_read_failure(failure.from, failure.error);
@@ -115,6 +120,13 @@ void PartitionHost::set_disk_slow(bool is_slow, bool is_stepping_down) {
     partition->on_tick();  // a follower reports the change to its leader
     publish_changes(*partition);
   }
+}
+
+void PartitionHost::set_disk_latency(Duration peak) {
+  constexpr Duration kExplainedLagMax = std::chrono::seconds(30);
+  const Duration explained = std::min(kReplicaStallSyncs * peak, kExplainedLagMax);
+  context_.isr_limits = {std::max(replica_lag_max_, explained),
+                         std::max<Duration>(kReplicaStallMax, explained)};
 }
 
 void PartitionHost::on_stream(const ReplicaStreamChanged& changed) {
@@ -192,6 +204,7 @@ void PartitionHost::remove(const TopicPartitionId& id) {
       {ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or reassigned"});
   publish_changes(partition);
   wake(watches_.on_change(id));
+  held_appends_.release(id);
   unwritten_bytes_ -= partition.replica().unwritten.total();
   unwritten_.erase(id);
   with_waiters_.erase(id);
@@ -231,9 +244,18 @@ void PartitionHost::on_message(PartitionMessage&& message) {
 }
 
 void PartitionHost::handle(AppendRequest request) {
+  Partition* const partition = find(request.id);
+  const bool is_held = partition != nullptr &&
+                       (partition->may_accept_soon() || held_appends_.holds(request.id)) &&
+                       owner_of_token(request.reply_to.token) == TokenOwner::kClientRequests;
+  if (is_held) return held_appends_.add(std::move(request));
+  append(partition, std::move(request));
+}
+
+/// `partition` is null if the shard has no such replica.
+void PartitionHost::append(Partition* partition, AppendRequest request) {
   AppendResponse refusal{request.reply_to.token, request.slot, {}, kNoOffset,
                          kNoTimestamp,           kNoOffset};
-  Partition* const partition = find(request.id);
   if (partition == nullptr) {
     refusal.error = not_hosted_error();
   } else if (unwritten_bytes_ > unwritten_bytes_max_) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "broker/limits.h"
+#include "broker/partition/held_appends.h"
 #include "broker/partition/hosted_partition.h"
 #include "broker/partition/index_cache.h"
 #include "broker/partition/messages.h"
@@ -37,6 +38,7 @@ class PartitionHost {
         context_{
             node, output, {replica_lag_max, kReplicaStallMax}, limits, std::move(record_memory)},
         shard_count_(shard_count),
+        replica_lag_max_(replica_lag_max),
         unwritten_bytes_max_(limits.unwritten_bytes()),
         replication_(
             context_, finder(), [this](Partition& partition) { publish_changes(partition); },
@@ -77,6 +79,8 @@ class PartitionHost {
 
   void set_lease(LeaseState lease);
   void set_disk_slow(bool is_slow, bool is_stepping_down);
+  /// See kReplicaStallSyncs.
+  void set_disk_latency(Duration peak);
   void set_redirects_consumers(bool redirects) { context_.redirects_consumers = redirects; }
   void set_supports_scrub_requests(bool is_supported) {
     context_.supports_scrub_requests = is_supported;
@@ -138,6 +142,7 @@ class PartitionHost {
   void handle(CompactionDone done);
 
   [[nodiscard]] FetchJob::Find finder();
+  void append(Partition* partition, AppendRequest request);
   void mark_active(Partition& partition);
   void on_second();
   void apply_retention();
@@ -154,6 +159,7 @@ class PartitionHost {
   const ShardIndex self_;
   PartitionContext context_;
   const std::size_t shard_count_;
+  const Duration replica_lag_max_;
   const std::uint64_t unwritten_bytes_max_;
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
   std::map<TopicPartitionId, std::uint64_t> unwritten_;  // only partitions with unwritten bytes
@@ -162,6 +168,7 @@ class PartitionHost {
   std::set<TopicPartitionId> active_;  // see ShardAccount::is_active
   std::set<TopicPartitionId> offline_;
   std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
+  HeldAppends held_appends_;
   Watches watches_;
   MonotonicTime next_second_;
   Duration retention_interval_ = std::chrono::seconds(30);  // log.retention.check.interval.ms

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -48,6 +49,16 @@ class ClientSessions {
   StaleLookups& stale_lookups(ConnectionId connection) {
     return sessions_[connection].stale_lookups;
   }
+  /// When may_reach_new_leader() has first and last kept the connection open in one outage.
+  struct SparedDisconnects {
+    MonotonicTime first{};
+    std::optional<MonotonicTime> last{};
+  };
+  SparedDisconnects& spared_disconnects(ConnectionId connection) {
+    return sessions_[connection].spared_disconnects;
+  }
+  /// Whether the client has sent ListGroups, which it sends to every broker that it knows.
+  bool& lists_groups(ConnectionId connection) { return sessions_[connection].lists_groups; }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
@@ -77,6 +88,8 @@ class ClientSessions {
     RecentFirstBatch first_batch;
     RejectedBatches rejected_batches;
     StaleLookups stale_lookups;
+    SparedDisconnects spared_disconnects;
+    bool lists_groups = false;
     std::unique_ptr<SaslSession> sasl;
   };
 

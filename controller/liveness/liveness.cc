@@ -42,6 +42,11 @@ bool Liveness::are_connected(NodeId a, NodeId b, MonotonicTime now) const {
   return reaches(a, b) && reaches(b, a);
 }
 
+bool Liveness::is_silent(NodeId id, MonotonicTime now) const {
+  const auto found = sessions_.find(id);
+  return found == sessions_.end() || now - found->second.since >= kDeadSession;
+}
+
 bool Liveness::is_leaving(NodeId id) const {
   const auto found = sessions_.find(id);
   return found != sessions_.end() && found->second.leaving;

@@ -68,6 +68,8 @@ class Liveness {
   /// Whether both brokers were heard of within half a session, and neither reports the other as
   /// unreachable.
   [[nodiscard]] bool are_connected(NodeId a, NodeId b, MonotonicTime now) const;
+  /// Whether the broker's lease has ended, because it has been silent for kDeadSession.
+  [[nodiscard]] bool is_silent(NodeId id, MonotonicTime now) const;
   [[nodiscard]] bool is_leaving(NodeId id) const;
   /// As the broker's last heartbeat said.
   [[nodiscard]] bool is_disk_slow(NodeId id) const;

@@ -5,6 +5,7 @@
 namespace millrace::controller {
 
 void ServingTimes::run(const MetadataImage& image, MonotonicTime now) {
+  if (repeat_at_ && now >= *repeat_at_) repeat_at_ = last_check_ = std::nullopt;
   std::erase_if(serving_, [&](const auto& each) {
     const auto* broker = image.broker(each.first);
     return broker == nullptr || broker->fenced || broker->epoch != each.second.epoch;

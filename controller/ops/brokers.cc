@@ -76,11 +76,14 @@ Status check_directory(const MetadataImage& image, const BrokerRecord& broker) {
 }
 
 /// A process on the same directory is the next incarnation: the directory's lock has ended the last
-/// one.
+/// one. The directory that has the node's vote replaces any other, whose process the nodes then
+/// keep out, once its lease has ended.
 Status check_not_running(const Context& context, NodeId id, const DirectoryId& directory) {
   const auto* broker = context.image.broker(id);
   if (broker == nullptr || broker->fenced || broker->directory == directory ||
-      !context.liveness.is_running(id, context.now)) {
+      !context.liveness.is_running(id, context.now) ||
+      (std::ranges::count(context.voter_directories, directory) > 0 &&
+       context.liveness.is_silent(id, context.now))) {
     return {};
   }
   return fail(ErrorCode::kAlreadyExists,

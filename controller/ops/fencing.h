@@ -17,7 +17,7 @@ namespace millrace::controller {
 inline constexpr std::size_t kHandOverMax = 10'000;
 
 /// Leaderships that one transaction gives back: their clients look for the new leader at once.
-inline constexpr std::size_t kPreferredElectionsMax = 1'000;
+inline constexpr std::size_t kPreferredElectionsMax = 50;
 
 /// Those that are not fenced.
 std::set<NodeId> alive_in(const MetadataImage& image);

@@ -64,6 +64,12 @@ Plan plan(const Context& context, const ReportBrokerDeath& command) {
 
 namespace {
 
+std::size_t count_leaderships(const MetadataTransaction& records) {
+  std::size_t count = 0;
+  for (const auto& record : records) count += std::get<LeadershipRecord>(record).changes.size();
+  return count;
+}
+
 /// What can wait: the ends of moves that nobody noticed, min.insync.replicas as the settings of
 /// this node say, replicas of internal topics for brokers that joined, and leaderships that go
 /// back, to brokers that have served for long enough, do not leave and have no slow disk. One of
@@ -84,7 +90,10 @@ MetadataTransaction tidy_up(const Context& context) {
   context.unreadable.forget_outside_isr(context.image);
   if (!context.settings.get_bool("auto.leader.rebalance.enable")) return {};
   std::erase_if(steady->brokers, [&](NodeId id) { return is_demoted(context.image, id); });
-  return elect_preferred_leaders(context.image, steady->brokers, context.unreadable);
+  auto elections = elect_preferred_leaders(context.image, steady->brokers, context.unreadable);
+  if (count_leaderships(elections) == kPreferredElectionsMax)
+    context.serving.repeat_soon(context.now);
+  return elections;
 }
 
 }  // namespace

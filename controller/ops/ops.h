@@ -30,6 +30,7 @@ struct Context {
   MonotonicTime now;
   ProducerId producer_ids_start;  // lower ids are not given out: see Controller::become_active()
   std::span<const NodeId> voters{};
+  std::span<const DirectoryId> voter_directories{};
 };
 
 /// Those that are not fenced and were heard of since this controller leads.

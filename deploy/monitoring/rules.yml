@@ -117,6 +117,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is far slower than those of the other nodes"
           runbook: docs/operations/alerts.md#diskslow
 
+      - alert: CpuStarved
+        expr: millrace_cpu_starved > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is starved of CPU"
+          runbook: docs/operations/alerts.md#cpustarved
+
       - alert: DiskHung
         expr: millrace_disk_hung > 0
         for: 1m

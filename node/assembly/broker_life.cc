@@ -6,6 +6,7 @@
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/codec.h"
 #include "node/log/log.h"
+#include "node/loops/threads.h"
 
 namespace millrace::node {
 namespace {
@@ -17,6 +18,8 @@ constexpr auto kLeaveTime = std::chrono::seconds(5);
 /// ... and how long nobody may lead the quorum meanwhile: an election and a little more.
 constexpr auto kLeaderlessTime = std::chrono::milliseconds(1500);
 constexpr auto kHandOverTime = std::chrono::seconds(1);
+/// A node gives up the quorum's leadership on a mere sign of starvation at most this often.
+constexpr auto kEarlyYieldInterval = std::chrono::minutes(1);
 constexpr auto kPoll = std::chrono::milliseconds(10);
 
 /// Errors that pass by themselves.
@@ -89,7 +92,11 @@ void BrokerLife::watch_disk() {
   const bool compares_with_peers =
       image.version_level() >= controller::kDiskFaultsVersion && image.brokers().size() > 1;
   const auto sync_time = disk_->tick(compares_with_peers);
-  if (disk_->is_demoted()) around_.quorum.yield_for_slow_disk();
+  // The other nodes' leases would end before a starved leader is demoted.
+  const bool yields_early = disk_->looks_starved() && around_.quorum.core().is_leader() &&
+                            around_.clock.now() >= next_early_yield_;
+  if (yields_early) next_early_yield_ = around_.clock.now() + kEarlyYieldInterval;
+  if (disk_->is_demoted() || yields_early) around_.quorum.yield_while_slow();
   session_->set_disk(sync_time, disk_->is_demoted());
 }
 
@@ -112,6 +119,7 @@ void BrokerLife::update_lease() {
 }
 
 void BrokerLife::tick() {
+  starvation_.on_tick(around_.clock.now(), cpu_time_of_this_thread());
   around_.quorum.avoid_demoted(controller::demoted_brokers(*around_.metadata.image()));
   if (disk_) watch_disk();
   if (!session_) return;
@@ -142,14 +150,15 @@ Result<controller::ImagePtr> BrokerLife::join(const controller::RegisterBroker& 
 
 void BrokerLife::submit_of_session(controller::Command command, BrokerSession::Done done) {
   const bool is_heartbeat = std::holds_alternative<controller::BrokerHeartbeat>(command.body);
-  around_.metadata.submit(std::move(command), std::move(done),
-                          [this, is_heartbeat, asked_at = around_.clock.now()](
-                              const controller::CommandResult& result) {
-                            if (!is_heartbeat || result.error) return;
-                            if (session_)
-                              session_->on_response_arrived(asked_at, result.metadata_end);
-                            if (disk_) disk_->on_peer_time(result.peer_sync_time, asked_at);
-                          });
+  around_.metadata.submit(
+      std::move(command), std::move(done),
+      [this, is_heartbeat,
+       asked_at = around_.clock.now()](const controller::CommandResult& result) {
+        if (!is_heartbeat || result.error) return;
+        if (session_)
+          session_->on_response_arrived(asked_at, result.metadata_end, result.peer_sync_time);
+        if (disk_) disk_->on_peer_time(result.peer_sync_time, asked_at);
+      });
 }
 
 void BrokerLife::begin_session(const controller::BrokerRecord& broker, BrokerEpoch epoch) {
@@ -179,6 +188,9 @@ void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskMonitor:
   std::promise<void> done;
   around_.loop.post([&] {
     around_.metadata.start_publishing(std::move(exits));
+    disk.cpu_delay = [this, of_shards = std::move(disk.cpu_delay)] {
+      return std::max(of_shards(), starvation_.delay(around_.clock.now()));
+    };
     disk_.emplace(std::move(disk), times_.heartbeat_interval);
     done.set_value();
   });
@@ -234,7 +246,7 @@ bool BrokerLife::wait_to_leave() {
   return true;
 }
 
-void BrokerLife::leave() {
+bool BrokerLife::leave() {
   around_.loop.post([this] {
     if (session_) session_->leave();
   });
@@ -244,9 +256,10 @@ void BrokerLife::leave() {
   while (around_.clock.now() < deadline) {
     std::promise<bool> leads;
     around_.loop.post([&] { leads.set_value(around_.quorum.hand_over()); });
-    if (!leads.get_future().get()) return;
+    if (!leads.get_future().get()) break;
     std::this_thread::sleep_for(kPoll);
   }
+  return may_stop_.wait_for(Duration(0)) && !is_alone();
 }
 
 }  // namespace millrace::node

@@ -9,6 +9,7 @@
 #include "node/assembly/stop_signal.h"
 #include "node/lease/lease_keeper.h"
 #include "node/loops/event.h"
+#include "node/loops/starvation_meter.h"
 #include "node/metadata/broker_session.h"
 #include "node/metadata/metadata_host.h"
 #include "node/quorum/quorum_host.h"
@@ -56,12 +57,13 @@ class BrokerLife {
   /// BrokerSession::serve. Errors: kShuttingDown.
   Status serve(std::vector<TopicPartitionId> incomplete);
   /// Moves leaderships away, of partitions and of the quorum, as far as others can take them, for a
-  /// bounded time. Requires: the loop runs.
-  void leave();
+  /// bounded time. Returns whether the controller has done so. Requires: the loop runs.
+  bool leave();
 
   /// On the loop; what is due. At least every 50 ms.
   void tick();
   /// On the loop.
+  void set_stopped_nodes(std::vector<NodeId> nodes) { lease_.set_stopped(std::move(nodes)); }
   [[nodiscard]] bool is_registered() const { return session_ != nullptr; }
   [[nodiscard]] bool is_lease_expired() const { return has_reported_expiry_; }
 
@@ -84,6 +86,8 @@ class BrokerLife {
   bool has_reported_expiry_ = false;        // on the loop
   std::unique_ptr<BrokerSession> session_;  // on the loop
   std::optional<DiskMonitor> disk_;         // on the loop
+  StarvationMeter starvation_;              // of the loop
+  MonotonicTime next_early_yield_;          // on the loop
   Event unfenced_;
   Event may_stop_;
 };

@@ -16,6 +16,10 @@
 namespace millrace::node {
 namespace {
 
+/// The clients of a stopping node have left when no request has arrived for this long, ...
+constexpr auto kRedirectQuietTime = std::chrono::milliseconds(1500);
+/// ... or at the latest after this time, which ends before the node's last lease does.
+constexpr auto kRedirectTimeMax = std::chrono::milliseconds(2500);
 /// How long in-flight requests may take to end when the node stops.
 constexpr auto kDrainTime = std::chrono::seconds(5);
 constexpr auto kDrainPoll = std::chrono::milliseconds(5);
@@ -303,7 +307,18 @@ DiskMonitor::Context ClientService::disk_monitor_context() {
               around_.config.settings.get_long("millrace.slow.disk.threshold.ms")),
           .round_time = [this] { return directory_.sync_time(); },
           .round_count = [this] { return directory_.counters().rounds; },
-          .on_change = [this](const broker::DiskSlowness& state) { tell_shards(state); }};
+          .on_change = [this](const broker::DiskSlowness& state) { tell_shards(state); },
+          .slowest_round_time = [this] { return directory_.slowest_round_time(); },
+          .on_latency = [this](const broker::DiskLatency& latency) { tell_shards(latency); },
+          .cpu_delay = [this] { return cpu_delay(); }};
+}
+
+/// Of the loop that waits longest. Any thread.
+Duration ClientService::cpu_delay() const {
+  Duration delay(0);
+  for (const auto& each : shards_)
+    delay = std::max(delay, each->starvation().delay(around_.clock.now()));
+  return delay;
 }
 
 void ClientService::accept(std::vector<BoundListener> clients) {
@@ -404,6 +419,14 @@ NodePages::Service ClientService::parts() const {
 }
 
 // --- Stopping ---
+
+void ClientService::redirect_clients() {
+  const auto deadline = around_.clock.now() + kRedirectTimeMax;
+  while (connections() > 0 &&
+         around_.clock.now() <
+             std::min(deadline, listener_->last_request_at() + kRedirectQuietTime))
+    std::this_thread::sleep_for(kDrainPoll);
+}
 
 void ClientService::close() {
   listener_->drain();

@@ -29,8 +29,9 @@ namespace millrace::node {
 /// front of them and the replicas beside them, put together. Nothing of it exists before the
 /// partitions are recovered.
 ///
-/// Owner: the assembly, whose thread calls it, in this order: start(), accept(), close(), finish(),
-/// stop_loops().
+/// Owner: the assembly, whose thread calls it, in this order: start(), accept(),
+/// redirect_clients(), close(), finish(), stop_loops().
+///
 /// Invariant: the image is ahead of every connection. It is in all mailboxes before accepting
 /// begins.
 class ClientService {
@@ -71,6 +72,9 @@ class ClientService {
   /// Connections are served when it returns. Requires: the sockets listen.
   void accept(std::vector<BoundListener> clients);
 
+  /// Other nodes have taken over the leaderships. Serves on, so that clients get the new leaders in
+  /// their responses, and returns when they have left or after a bounded time.
+  void redirect_clients();
   /// Answers what is in flight, for a bounded time, and hands all that the shards have to the
   /// directory.
   void close();
@@ -88,6 +92,7 @@ class ClientService {
   [[nodiscard]] std::unique_ptr<KafkaListener> make_listener() const;
   void publish(const controller::ImagePtr& image, Offset made_end, LogsByShard logs);
   [[nodiscard]] bool is_disk_full() const;
+  [[nodiscard]] Duration cpu_delay() const;
   void apply_settings(const controller::MetadataImage& image);
   void deliver(std::vector<storage::WriterEvent> events);
   template <class Message>

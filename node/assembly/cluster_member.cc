@@ -156,18 +156,24 @@ Status ClusterMember::start_peers() {
 }
 
 Peers::Handlers ClusterMember::peer_handlers() {
-  return {.admit = [this](const PeerIdentity& peer) { return others_->admit(peer); },
+  return {.admit = [this](const PeerIdentity& peer) { return others_->admit(peer, clock_.now()); },
           .connected = [this](const PeerIdentity& peer) { others_->on_connected(peer); },
           .lost = [this](const PeerIdentity& peer) { others_->on_lost(peer); },
           .message = [this](const raft::Message& message) { quorum_.receive(message); },
           .request = [this](const PeerIdentity&, const SharedBytes& request,
                             Peers::Answer answer) { on_peer_request(request, std::move(answer)); },
-          .refused = [this](const Endpoint&, const Error& why) { on_refused(why); },
+          .refused =
+              [this](const Endpoint&, const Error& why) {
+                if (OtherNodes::is_second_disk_refusal(why)) end_as_duplicate(why);
+              },
           .status =
               [this](const PeerIdentity& from, const PeerStatus& status) {
+                others_->on_status(from, clock_.now());
                 monitor_.on_status({from.node, from.directory}, from.incarnation, status,
                                    clock_.now());
-              }};
+              },
+          .duplicate = [this](const PeerIdentity& other,
+                              const Error& why) { on_duplicate(other, why); }};
 }
 
 void ClusterMember::on_peer_request(const SharedBytes& request, Peers::Answer answer) {
@@ -254,10 +260,16 @@ void ClusterMember::on_directory_failed() {
   });
 }
 
-/// Of two processes with one id the newcomer ends, before it takes the place of the other. Both do
-/// where neither is registered yet: nobody can tell which of them is meant.
-void ClusterMember::on_refused(const Error& why) {
-  if (why.code != ErrorCode::kAlreadyExists || life_.is_registered()) return;
+/// Of two processes with one id, the one whose disk has the node's vote stays. Otherwise the
+/// newcomer ends, before it takes the place of the other. Both do where neither is registered yet:
+/// nobody can tell which of them is meant.
+void ClusterMember::on_duplicate(const PeerIdentity& other, const Error& why) {
+  const bool other_has_vote = quorum_.voters().contains({other.node, other.directory});
+  const bool stays = quorum_.is_voter() == other_has_vote ? life_.is_registered() : !other_has_vote;
+  if (!stays) end_as_duplicate(why);
+}
+
+void ClusterMember::end_as_duplicate(const Error& why) {
   log_error(fmt::format("node {} runs already: this process ends", options_.node_id.value()),
             {{"reason", why.message}});
   stop_.request_after_failure();
@@ -303,6 +315,8 @@ void ClusterMember::exchange_statuses() {
 
 void ClusterMember::tick() {
   exchange_statuses();
+  if (others_)
+    life_.set_stopped_nodes(others_->find_stopped(life_.is_lease_expired(), clock_.now()));
   life_.tick();
   maybe_ask_for_vote();
   update_readiness();

@@ -72,7 +72,7 @@ class ClusterMember {
   void create_again() {
     loop_.post([this] { metadata_.create_again(); });
   }
-  void leave() { life_.leave(); }
+  bool leave() { return life_.leave(); }
 
   /// Nothing without a listener for other nodes. `host` stops before stop_peers(), and outlives it.
   void start_replication(ReplicationHost& host) const {
@@ -133,7 +133,8 @@ class ClusterMember {
   Peers::Handlers peer_handlers();
   void on_peer_request(const SharedBytes& request, Peers::Answer answer);
   void on_failed(const Error& error);
-  void on_refused(const Error& why);
+  void end_as_duplicate(const Error& why);
+  void on_duplicate(const PeerIdentity& other, const Error& why);
   [[nodiscard]] QuorumStanding standing() const;
   void on_image(const controller::ImagePtr& image);
   void tick();

@@ -25,12 +25,18 @@ DiskMonitor::DiskMonitor(Context context, Duration heartbeat_interval)
 std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   const MonotonicTime now = context_.clock.now();
   const bool hang_has_changed = hung_.observe(context_.operations.oldest(), now);
+  publish_latency();
+  // Without CPU the syncs look slow too.
+  const auto cpu_delay = std::chrono::ceil<std::chrono::microseconds>(context_.cpu_delay());
+  is_cpu_late_ = cpu_delay.count() > 0 && !hung_.is_hung();
   // The times of the other nodes arrive capped, so this node's is capped before the comparison.
-  const auto own_time = capped_sync_time(std::max(context_.round_time(), hung_.overdue_age()));
-  const bool slowness_has_changed =
-      slow_.observe(compares_with_peers ? own_time : std::chrono::microseconds(0), now);
+  const auto own_time =
+      capped_sync_time(std::max({context_.round_time(), hung_.overdue_age(), cpu_delay}));
+  const bool was_cpu_starved = slow_.is_cpu_starved();
+  const bool slowness_has_changed = slow_.observe(
+      compares_with_peers ? own_time : std::chrono::microseconds(0), now, is_cpu_late_);
   if (hang_has_changed) log_hang();
-  if (slowness_has_changed) log_slowness();
+  if (slowness_has_changed) log_slowness(was_cpu_starved);
   if (hang_has_changed || slowness_has_changed) publish();
   if (!compares_with_peers) return std::chrono::microseconds(0);
   // The other nodes see a slow probe at once, so that none of them is demoted for a stall that all
@@ -38,8 +44,21 @@ std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   return std::max(own_time, capped_sync_time(probe_.tick(context_.round_count())));
 }
 
-void DiskMonitor::log_slowness() const {
-  if (slow_.is_slow()) {
+void DiskMonitor::publish_latency() {
+  constexpr Duration kStep = std::chrono::milliseconds(100);  // so that it changes rarely
+  const Duration latency = context_.slowest_round_time() / kStep * kStep;
+  if (std::exchange(latency_, latency) != latency) context_.on_latency({latency});
+}
+
+void DiskMonitor::log_slowness(bool was_cpu_starved) const {
+  if (slow_.is_cpu_starved()) {
+    log_warn(
+        "this node is starved of CPU: it gives up its leaderships and leaves the in-sync replicas "
+        "where it is not needed",
+        {{"reason", slow_.reason()}});
+  } else if (was_cpu_starved) {
+    log_info("this node has enough CPU again, and joins the in-sync replicas", {});
+  } else if (slow_.is_slow()) {
     log_warn(
         "the disk is slow: this node gives up its leaderships and leaves the in-sync replicas "
         "where it is not needed",
@@ -72,7 +91,7 @@ void DiskMonitor::publish() const {
                             [reason = hung_.reason()] { return std::optional(reason); });
     }
   }
-  context_.on_change({slow_.reason(), hung_.reason()});
+  context_.on_change({slow_.reason(), hung_.reason(), slow_.is_cpu_starved()});
 }
 
 }  // namespace millrace::node

@@ -15,7 +15,8 @@
 namespace millrace::node {
 
 /// Watches the log directory for a slow or hung disk, and reports each change to the shards, the
-/// log and /readyz: docs/decisions/0025-a-slow-disk-steps-aside.md.
+/// log and /readyz: docs/decisions/0025-a-slow-disk-steps-aside.md. A node that is starved of CPU
+/// is demoted in the same way.
 ///
 /// Owner: BrokerLife, on the metadata loop, which never waits for the disk.
 class DiskMonitor {
@@ -36,6 +37,9 @@ class DiskMonitor {
     std::function<std::chrono::microseconds()> round_time;  // see SyncMeter
     std::function<std::uint64_t()> round_count;
     std::function<void(const broker::DiskSlowness&)> on_change;
+    std::function<Duration()> slowest_round_time = [] { return Duration(0); };  // see SyncMeter
+    std::function<void(const broker::DiskLatency&)> on_latency = [](const broker::DiskLatency&) {};
+    std::function<Duration()> cpu_delay = [] { return Duration(0); };  // see StarvationMeter
   };
 
   DiskMonitor(Context context, Duration heartbeat_interval);
@@ -48,9 +52,13 @@ class DiskMonitor {
     slow_.on_peer_time(peers, asked_at);
   }
   [[nodiscard]] bool is_demoted() const { return slow_.is_slow(); }
+  /// Whether the node was far shorter of CPU than the others at the last tick. A demotion follows
+  /// if that lasts.
+  [[nodiscard]] bool looks_starved() const { return is_cpu_late_ && slow_.looks_slow(); }
 
  private:
-  void log_slowness() const;
+  void log_slowness(bool was_cpu_starved) const;
+  void publish_latency();
   void log_hang() const;
   void publish() const;
 
@@ -58,6 +66,8 @@ class DiskMonitor {
   DiskProbe probe_;
   SlowDisk slow_;
   HungDisk hung_;
+  Duration latency_{0};  // as the shards have it
+  bool is_cpu_late_ = false;
 };
 
 }  // namespace millrace::node

@@ -264,7 +264,7 @@ bool Node::Impl::stop() {
   Status finished;
   if (service && service->has_started()) {
     log_info("stopping", {{"connections", service->connections()}});
-    member->leave();
+    if (member->leave()) service->redirect_clients();
     service->close();
     drain(metadata_loop);
     finished = service->finish();

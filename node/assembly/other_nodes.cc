@@ -6,7 +6,16 @@
 
 namespace millrace::node {
 
-Status OtherNodes::admit(const PeerIdentity& peer) {
+namespace {
+
+/// A refusal is only a sentence, so the refused process recognizes it by these words.
+constexpr std::string_view kSecondDiskText = "on the disk that has its vote";
+/// The stream of a machine that has vanished stays open for longer.
+constexpr Duration kRunningPeerSilenceMax = std::chrono::seconds(2);
+
+}  // namespace
+
+Status OtherNodes::admit(const PeerIdentity& peer, MonotonicTime now) {
   if (peer.node == self_) {
     return fail(ErrorCode::kInvalidArgument,
                 fmt::format("node {} is this node: two nodes have the same node.id, give one "
@@ -21,10 +30,37 @@ Status OtherNodes::admit(const PeerIdentity& peer) {
                             peer.node.value(), controller::kVersionFeature, peer.versions.min,
                             peer.versions.max, level));
   }
+  RETURN_IF_ERROR(check_not_second_disk(peer, now));
+  admitted_[peer.node] = {peer, now};
   lost_.erase(peer.node);
+  stopped_.erase(peer.node);
   reached_[peer.node] = peer.incarnation;
   around_.peers.set_address(peer.node, peer.advertised);
   return {};
+}
+
+/// A node's newer stream replaces its older one, so two processes would keep each other out.
+Status OtherNodes::check_not_second_disk(const PeerIdentity& peer, MonotonicTime now) const {
+  const auto found = admitted_.find(peer.node);
+  if (found == admitted_.end()) return {};
+  const auto& [other, heard_at] = found->second;
+  if (other.directory == peer.directory || now - heard_at > kRunningPeerSilenceMax ||
+      !around_.quorum.voters().contains({peer.node, other.directory}))
+    return {};
+  return fail(
+      ErrorCode::kInvalidArgument,
+      fmt::format("node {} is already running at {}, {}; give this process another node.id, "
+                  "and format its directory again",
+                  peer.node.value(), to_string(other.advertised), kSecondDiskText));
+}
+
+bool OtherNodes::is_second_disk_refusal(const Error& why) {
+  return why.message.find(kSecondDiskText) != std::string::npos;
+}
+
+void OtherNodes::on_status(const PeerIdentity& peer, MonotonicTime now) {
+  if (const auto known = admitted_.find(peer.node); known != admitted_.end())
+    known->second.heard_at = now;
 }
 
 void OtherNodes::on_connected(const PeerIdentity& peer) {
@@ -34,6 +70,10 @@ void OtherNodes::on_connected(const PeerIdentity& peer) {
 
 void OtherNodes::on_lost(const PeerIdentity& peer) {
   lost_[peer.node] = peer;
+  if (const auto known = admitted_.find(peer.node);
+      known != admitted_.end() && known->second.peer.incarnation == peer.incarnation) {
+    admitted_.erase(known);
+  }
   // A newer process of that node may be connected already.
   if (const auto known = reached_.find(peer.node);
       known != reached_.end() && known->second == peer.incarnation) {
@@ -83,6 +123,25 @@ void OtherNodes::on_image(const controller::MetadataImage& image) {
     around_.peers.forget(id);  // unregistered: nobody waits for it any more
     return true;
   });
+}
+
+std::vector<NodeId> OtherNodes::find_stopped(bool is_needed, MonotonicTime now) {
+  constexpr Duration kStoppedProbeInterval = std::chrono::seconds(1);
+  if (!is_needed || !fences_at_once_) {
+    stopped_.clear();
+  } else if (now >= next_probe_) {
+    next_probe_ = now + kStoppedProbeInterval;
+    for (const auto& [id, peer] : lost_) {
+      around_.peers.probe(peer.advertised, [this, node = id](bool all_refused) {
+        if (all_refused && !admitted_.contains(node)) {
+          stopped_.insert(node);
+        } else {
+          stopped_.erase(node);
+        }
+      });
+    }
+  }
+  return {stopped_.begin(), stopped_.end()};
 }
 
 std::set<NodeId> OtherNodes::reached() const {

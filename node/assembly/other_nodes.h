@@ -28,9 +28,12 @@ class OtherNodes {
       : around_(surroundings), self_(self), fences_at_once_(fences_at_once) {}
 
   // See Peers::Handlers.
-  Status admit(const PeerIdentity& peer);
+  Status admit(const PeerIdentity& peer, MonotonicTime now);
   void on_connected(const PeerIdentity& peer);
   void on_lost(const PeerIdentity& peer);
+  void on_status(const PeerIdentity& peer, MonotonicTime now);
+  /// Whether another node has refused this process because the disk with its node's vote is in use.
+  [[nodiscard]] static bool is_second_disk_refusal(const Error& why);
 
   /// This node leads the quorum: what became of those that were lost before concerns it now.
   void on_leads();
@@ -38,15 +41,27 @@ class OtherNodes {
   void on_image(const controller::MetadataImage& image);
 
   [[nodiscard]] std::set<NodeId> reached() const;
+  /// Returns the lost nodes whose peer ports refuse connections. They are probed only while
+  /// `is_needed`. To be called with every tick.
+  std::vector<NodeId> find_stopped(bool is_needed, MonotonicTime now);
 
  private:
+  struct Admitted {
+    PeerIdentity peer;
+    MonotonicTime heard_at;
+  };
+
+  [[nodiscard]] Status check_not_second_disk(const PeerIdentity& peer, MonotonicTime now) const;
   void look_for(const PeerIdentity& peer);
   void on_gone(const PeerIdentity& peer);
 
   const Surroundings around_;
   const NodeId self_;
   const bool fences_at_once_;
-  std::map<NodeId, PeerIdentity> lost_;               // and not heard of again
+  std::map<NodeId, PeerIdentity> lost_;  // and not heard of again
+  std::map<NodeId, Admitted> admitted_;  // whose stream to this node is up
+  std::set<NodeId> stopped_;             // of `lost_`
+  MonotonicTime next_probe_;
   std::map<NodeId, IncarnationId> reached_;           // a stream with it is up
   std::map<NodeId, controller::Endpoint> addresses_;  // given to the peers, from the metadata
 };

@@ -32,7 +32,7 @@ void LeaseKeeper::on_heartbeat(MonotonicTime sent_at, Offset metadata_end) {
 
 std::optional<broker::Lease> LeaseKeeper::update(std::span<const NodeId> voters,
                                                  Offset published_end, MonotonicTime now) {
-  broker::Lease lease;
+  broker::Lease lease{.stopped = stopped_};
   for (const auto& [node, peer] : peers_.peers()) {
     if (may_report(node)) lease.reachable_until[node] = peer.last_contact() + duration_;
     if (peer.as_of && !peer.has_other_metadata &&

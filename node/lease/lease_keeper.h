@@ -26,6 +26,8 @@ class LeaseKeeper {
   /// The controller, whose metadata ended at `metadata_end`, has accepted the heartbeat of
   /// `sent_at`.
   void on_heartbeat(MonotonicTime sent_at, Offset metadata_end);
+  /// See Lease::stopped.
+  void set_stopped(std::vector<NodeId> nodes) { stopped_ = std::move(nodes); }
   /// Returns the lease if it has changed. The shards have the metadata below `published_end`.
   std::optional<broker::Lease> update(std::span<const NodeId> voters, Offset published_end,
                                       MonotonicTime now);
@@ -45,6 +47,7 @@ class LeaseKeeper {
   MonotonicTime heartbeat_at_;
   Offset heartbeat_end_{INT64_MAX};
   MonotonicTime heartbeats_since_;  // no gap between accepted heartbeats was as long as a lease
+  std::vector<NodeId> stopped_;
   broker::Lease last_;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 
 namespace millrace::node {
@@ -9,6 +10,10 @@ void name_this_thread(const std::string& name);
 
 /// Processor time that the calling thread has used.
 double cpu_seconds_of_this_thread();
+inline std::chrono::nanoseconds cpu_time_of_this_thread() {
+  return std::chrono::duration_cast<std::chrono::nanoseconds>(
+      std::chrono::duration<double>(cpu_seconds_of_this_thread()));
+}
 
 /// Blocks every signal for the calling thread and those it starts: signals are for main alone.
 void block_signals();

@@ -26,10 +26,13 @@ void BrokerSession::set_controller(NodeId controller) {
   asked_.reset();
 }
 
-void BrokerSession::on_response_arrived(MonotonicTime sent_at, Offset metadata_end) {
+void BrokerSession::on_response_arrived(MonotonicTime sent_at, Offset metadata_end,
+                                        Duration peer_sync_time) {
   // Heartbeats that have waited for a controller get their responses together, before any disk
   // could store the new controller's entries. They count as one.
   if (sent_at < last_stalled_response_) return;
+  // Where all disks are slow, a save outlasts many heartbeats.
+  if (stalled_responses_ > 0 && now_ - last_stalled_response_ < 3 * peer_sync_time) return;
   stalled_responses_ = metadata_end > metadata_end_ ? stalled_responses_ + 1 : 0;
   if (stalled_responses_ > 0) last_stalled_response_ = now_;
 }

@@ -56,8 +56,9 @@ class BrokerSession {
   /// A new controller gets a heartbeat at once.
   void set_controller(NodeId controller);
   /// The response to the heartbeat of `sent_at` has arrived, and waits until the image reaches
-  /// `metadata_end`.
-  void on_response_arrived(MonotonicTime sent_at, Offset metadata_end);
+  /// `metadata_end`. `peer_sync_time` is that of the response.
+  void on_response_arrived(MonotonicTime sent_at, Offset metadata_end,
+                           Duration peer_sync_time = Duration(0));
   /// What is due. `metadata_end`: what is applied here. At least every 50 ms.
   void tick(MonotonicTime now, Offset metadata_end);
   /// Whether the broker has been unfenced once, and its session has not ended.

@@ -28,6 +28,8 @@ constexpr auto kCreationPatience = std::chrono::milliseconds(50);
 /// An image waits at most this long for its own directories, because the lease is not renewed while
 /// the shards lack an image.
 constexpr auto kCreationWaitMax = std::chrono::seconds(1);
+/// A shard gets at most so many new logs at a time, because its other partitions wait meanwhile.
+constexpr std::size_t kLogsPerSliceMax = 250;
 /// Partitions for which the disk had no space are tried again this often.
 constexpr auto kCreateAgainInterval = std::chrono::seconds(1);
 
@@ -86,6 +88,7 @@ void MetadataHost::tick() {
   router_.tick(now);
   const auto deadline = controller_.next_deadline();
   if (deadline && *deadline <= now) carry_out(controller_.tick(now));
+  publish_created();
   maybe_create_again(now);
   publish_next();
   timer_->timer.expires_after(kMetadataTickInterval);
@@ -161,7 +164,9 @@ void MetadataHost::run(const controller::Command& command, Done done) {
   }
   const auto token = ++last_token_;
   asked_.emplace(token, after_confirmed_lead(command, std::move(done)));
-  controller_.set_voters(voter_ids());
+  std::vector<DirectoryId> directories;
+  for (const auto& voter : quorum_.voters()) directories.push_back(voter.directory);
+  controller_.set_voters(voter_ids(), std::move(directories));
   carry_out(controller_.step(token, command, clock_.now()));
 }
 
@@ -400,12 +405,29 @@ void MetadataHost::publish_next() {
 
 void MetadataHost::create(const ImagePtr& image) {
   creation_ = {image, clock_.now()};
-  publishing_exits_->create(image, published_, made_end_,
-                            [this, image](NewLogs made) { on_created(image, std::move(made)); });
+  publishing_exits_->create(image, published_, made_end_, [this](NewLogs made) {
+    creation_->made = std::move(made);
+    publish_created();
+  });
+}
+
+void MetadataHost::publish_created() {
+  if (!creation_ || !creation_->made) return;
+  const ImagePtr image = creation_->image;
+  LogsByShard& all = creation_->made->logs;
+  if (std::ranges::all_of(all, [](const auto& logs) { return logs.size() <= kLogsPerSliceMax; }))
+    return finish_creation(image, *std::move(creation_->made));
+  LogsByShard slice;
+  for (auto& logs : all) {
+    const auto first = logs.end() - std::min<std::ptrdiff_t>(std::ssize(logs), kLogsPerSliceMax);
+    slice.emplace_back(std::make_move_iterator(first), std::make_move_iterator(logs.end()));
+    logs.erase(first, logs.end());
+  }
+  publish(published_->end_offset() > image->end_offset() ? published_ : image, std::move(slice));
 }
 
 /// Where there was no space the image goes out nevertheless: its partitions here are offline.
-void MetadataHost::on_created(const ImagePtr& image, NewLogs made) {
+void MetadataHost::finish_creation(const ImagePtr& image, NewLogs made) {
   creation_.reset();
   create_again_.reset();
   if (!made.is_complete) create_again_ = clock_.now() + kCreateAgainInterval;

@@ -134,7 +134,8 @@ class MetadataHost {
   void send_due_to_shards();
   void publish_next();
   void create(const controller::ImagePtr& image);
-  void on_created(const controller::ImagePtr& image, NewLogs made);
+  void publish_created();
+  void finish_creation(const controller::ImagePtr& image, NewLogs made);
   void maybe_create_again(MonotonicTime now);
   void publish(const controller::ImagePtr& image, LogsByShard logs);
 
@@ -163,6 +164,7 @@ class MetadataHost {
   struct Creation {
     controller::ImagePtr image;
     MonotonicTime since;
+    std::optional<NewLogs> made{};  // while its logs go to the shards, a slice with each tick
   };
   std::optional<Creation> creation_;
   std::optional<MonotonicTime> create_again_;  // when, while partitions lack space

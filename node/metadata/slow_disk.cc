@@ -12,7 +12,7 @@ void SlowDisk::on_peer_time(std::chrono::microseconds peers, MonotonicTime asked
   peers_as_of_ = asked_at - heartbeat_interval_ - kTickMargin;
 }
 
-bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
+bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now, bool is_cpu_delay) {
   const bool looks_slow =
       threshold_ > Duration(0) && own >= threshold_ && peers_.count() > 0 && own >= kRatio * peers_;
   looks_slow_since_ = looks_slow ? std::optional(looks_slow_since_.value_or(now)) : std::nullopt;
@@ -28,12 +28,14 @@ bool SlowDisk::observe(std::chrono::microseconds own, MonotonicTime now) {
   if (!is_confirmed) return false;
   if (now - back_at_ >= kPauseResetAfter) pause_.reset();
   back_at_ = now + pause_.next();
+  is_cpu_cause_ = is_cpu_delay;
   reason_ = fmt::format(
-      "syncs took at least {} ms, against {} ms on other nodes; the node rejoins when its disk has "
-      "been fast for {} s",
+      "{} at least {} ms, against {} ms on other nodes; the node rejoins when {} has been fast for "
+      "{} s",
+      is_cpu_delay ? "its event loops waited for the CPU for" : "syncs took",
       std::chrono::ceil<std::chrono::milliseconds>(own).count(),
       std::chrono::ceil<std::chrono::milliseconds>(peers_).count(),
-      pause_.last() / std::chrono::seconds(1));
+      is_cpu_delay ? "it" : "its disk", pause_.last() / std::chrono::seconds(1));
   return true;
 }
 

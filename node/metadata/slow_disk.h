@@ -32,9 +32,13 @@ class SlowDisk {
   void on_peer_time(std::chrono::microseconds peers, MonotonicTime asked_at);
 
   /// To be called with every tick; an `own` time of 0 means unknown. Returns whether is_slow() has
-  /// changed.
-  bool observe(std::chrono::microseconds own, MonotonicTime now);
+  /// changed. With `is_cpu_delay`, `own` is the time that the node's loops wait for the CPU.
+  bool observe(std::chrono::microseconds own, MonotonicTime now, bool is_cpu_delay = false);
 
+  /// Whether the last time was slow, even if that is not confirmed yet.
+  [[nodiscard]] bool looks_slow() const { return looks_slow_since_.has_value(); }
+  /// Whether the node is demoted for its CPU, not for its disk.
+  [[nodiscard]] bool is_cpu_starved() const { return is_slow() && is_cpu_cause_; }
   [[nodiscard]] bool is_slow() const { return !reason_.empty(); }
   /// A text for the operator; empty while the disk is not slow.
   [[nodiscard]] const std::string& reason() const { return reason_; }
@@ -46,6 +50,7 @@ class SlowDisk {
   MonotonicTime peers_as_of_;  // `peers_` was measured no earlier than this
   std::optional<MonotonicTime> looks_slow_since_;
   std::string reason_;
+  bool is_cpu_cause_ = false;
   Backoff pause_{kPauseMin, kPauseMax};
   MonotonicTime back_at_;
 };

@@ -122,11 +122,13 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
   std::uint64_t index_bytes = 0;
   bool is_slow = false;
   bool is_hung = false;
+  bool is_starved = false;
   for (const auto& shard : sample.shards) {
     read += shard.counters.scrubbed_bytes;
     found += shard.counters.damage_found;
     index_bytes += shard.counters.index_cache_bytes;
     is_slow = is_slow || shard.counters.is_disk_slow;
+    is_starved = is_starved || shard.counters.is_cpu_starved;
     is_hung = is_hung || shard.counters.is_disk_hung;
   }
   text.gauge("millrace_index_cache_bytes", "Memory of the indexes and checksums of segments.",
@@ -147,6 +149,8 @@ void add_damage_and_slowness(MetricsText& text, const NodeSample& sample) {
              number(is_slow));
   text.gauge("millrace_disk_hung", "1 while a disk operation has not returned for 3 s or more.",
              number(is_hung));
+  text.gauge("millrace_cpu_starved", "1 while the node is demoted because it is starved of CPU.",
+             number(is_starved));
 }
 
 /// Adds gauges with the labels of one partition.

@@ -77,13 +77,17 @@ Dialer::LinkPtr Dialer::keep_or_make(std::vector<LinkPtr>& old, const Wanted& wa
 }
 
 Dialer::LinkPtr Dialer::make(const Wanted& wanted) {
-  return std::make_shared<Link>(context_, wanted.address, wanted.node,
-                                Link::Events{[this](Link& link) { on_connected(link); },
-                                             [this](Link& link) { on_disconnected(link); },
-                                             [this](const Endpoint& address, const Error& why) {
-                                               if (handlers_.refused)
-                                                 handlers_.refused(address, why);
-                                             }});
+  Link::Events events{.connected = [this](Link& link) { on_connected(link); },
+                      .disconnected = [this](Link& link) { on_disconnected(link); },
+                      .refused =
+                          [this](const Endpoint& address, const Error& why) {
+                            if (handlers_.refused) handlers_.refused(address, why);
+                          },
+                      .duplicate =
+                          [this](const PeerIdentity& other, const Error& why) {
+                            if (handlers_.duplicate) handlers_.duplicate(other, why);
+                          }};
+  return std::make_shared<Link>(context_, wanted.address, wanted.node, std::move(events));
 }
 
 Link* Dialer::connected_link(NodeId node) const {

@@ -217,6 +217,8 @@ Status Link::judge(const PeerHello& hello) {
 void Link::on_hello(const PeerHello& hello) {
   if (const auto ok = judge(hello); !ok) {
     context_.counters->add(&PeerCounters::refused_here);
+    if (ok.error().code == ErrorCode::kAlreadyExists && events_.duplicate)
+      events_.duplicate(hello.identity, ok.error());
     return give_up(ok.error());
   }
   timer_.cancel();

@@ -25,6 +25,8 @@ class Link : public std::enable_shared_from_this<Link> {
     absl::AnyInvocable<void(const Endpoint& address, const Error& why)> refused;
     /// Of a node that passed every check of this layer; may refuse it, may be empty.
     absl::AnyInvocable<Status(const PeerIdentity&)> admit = nullptr;
+    /// See Peers::Handlers::duplicate. May be empty.
+    absl::AnyInvocable<void(const PeerIdentity&, const Error& why)> duplicate = nullptr;
   };
 
   Link(PeerContext& context, Endpoint address, std::optional<NodeId> expected, Events events,

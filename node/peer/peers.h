@@ -77,6 +77,8 @@ class Peers {
     /// the sentence changes; the node dials on for ever.
     absl::AnyInvocable<void(const Endpoint& address, const Error& why)> refused;
     absl::AnyInvocable<void(const PeerIdentity& from, const PeerStatus&)> status = nullptr;
+    /// A dial has reached another process with this node's id.
+    absl::AnyInvocable<void(const PeerIdentity& other, const Error& why)> duplicate = nullptr;
   };
 
   /// Listens when it returns. Errors: those of ListeningSocket::open for the port; kInvalidConfig

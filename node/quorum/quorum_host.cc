@@ -22,8 +22,8 @@ constexpr int kHeartbeatsMissedMax = 3;
 constexpr auto kLookInterval = std::chrono::milliseconds(500);
 /// A leader whose disk is full gives the lead away so often at most: the others' may be full too.
 constexpr auto kYieldInterval = std::chrono::seconds(30);
-/// Between two attempts of a leader with a slow disk to transfer the leadership.
-constexpr auto kSlowDiskYieldInterval = std::chrono::seconds(2);
+/// Between two attempts of a slow leader to transfer the leadership.
+constexpr auto kSlowYieldInterval = std::chrono::seconds(2);
 /// The same for a demoted leader, to which a voter with a slow disk may hand the leadership back.
 constexpr auto kDemotedYieldInterval = std::chrono::seconds(10);
 
@@ -136,10 +136,10 @@ void QuorumHost::maybe_yield() {
   if (hand_over()) log_warn("another voter shall lead the quorum while this disk is full", {});
 }
 
-void QuorumHost::yield_for_slow_disk() {
-  if (!core_.is_leader() || clock_.now() < next_slow_disk_yield_) return;
-  next_slow_disk_yield_ = clock_.now() + kSlowDiskYieldInterval;
-  if (hand_over()) log_warn("another voter shall lead the quorum while this disk is slow", {});
+void QuorumHost::yield_while_slow() {
+  if (!core_.is_leader() || clock_.now() < next_slow_yield_) return;
+  next_slow_yield_ = clock_.now() + kSlowYieldInterval;
+  if (hand_over()) log_warn("another voter shall lead the quorum while this node is slow", {});
 }
 
 void QuorumHost::avoid_demoted(std::set<NodeId> demoted) {

@@ -74,9 +74,9 @@ class QuorumHost final : public QuorumPort {
   /// Hands the lead to whichever other voter that answers is furthest. False when there is nothing
   /// to hand over, or nobody to take it.
   bool hand_over();
-  /// To be called with every tick while this node is demoted for its disk: if it leads the quorum,
-  /// every metadata change would wait for that disk.
-  void yield_for_slow_disk();
+  /// To be called with every tick while this node's disk is slow or its CPU is scarce: if it leads
+  /// the quorum, every metadata change and every lease would wait for it.
+  void yield_while_slow();
   /// To be called with every tick. A demoted leader hands over to a voter that is not demoted, once
   /// one responds and has caught up; hand_over() prefers such a voter too.
   void avoid_demoted(std::set<NodeId> demoted);
@@ -151,7 +151,7 @@ class QuorumHost final : public QuorumPort {
   std::map<NodeId, raft::Replica> contacts_;  // the last that each node was
   MonotonicTime next_look_;                   // for a leader, at all of them
   MonotonicTime next_yield_;                  // while the disk is full
-  MonotonicTime next_slow_disk_yield_;
+  MonotonicTime next_slow_yield_;
   MonotonicTime next_demoted_yield_;
   std::set<NodeId> demoted_;
   LineLimit contradiction_lines_{3, std::chrono::seconds(10)};

@@ -4,6 +4,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "controller/metadata/command.h"
+#include "node/loops/threads.h"
 #include "node/memory/allocator.h"
 #include "node/shard/charge_cold_job.h"
 
@@ -62,6 +63,11 @@ void ShardHost::tick() {
   const auto at = now();
   timer_->expiry = at.mono + broker::kShardTickMax;
   if (index_.value() == 0) read_throttle_.on_tick(at.mono);  // all shards share the throttle
+  // Deadlines of requests cause many more ticks, and reading the CPU time is a system call.
+  if (at.mono >= next_starvation_tick_) {
+    next_starvation_tick_ = at.mono + broker::kShardTickMax;
+    starvation_.on_tick(at.mono, cpu_time_of_this_thread());
+  }
   shard_->on_tick(at);
   after_shard();
   tick_at(timer_->expiry);

@@ -12,6 +12,7 @@
 #include "node/kafka_listener/request_handler.h"
 #include "node/loops/io_pool.h"
 #include "node/loops/loop.h"
+#include "node/loops/starvation_meter.h"
 #include "node/mirror/source_connections.h"
 #include "node/oauth/identity_provider.h"
 #include "node/s3/s3_client.h"
@@ -78,6 +79,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   /// On the loop.
   [[nodiscard]] const broker::Shard& shard() const { return *shard_; }
   [[nodiscard]] Loop& loop() { return loop_; }
+  /// Any thread.
+  [[nodiscard]] const StarvationMeter& starvation() const { return starvation_; }
 
  private:
   struct Timer;
@@ -132,6 +135,8 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::vector<TopicPartitionId> released_partitions_;
   std::vector<std::pair<NodeId, broker::ReplicaMessage>> replica_messages_;
   bool end_turn_scheduled_ = false;
+  StarvationMeter starvation_;
+  MonotonicTime next_starvation_tick_;
   ReportLog report_log_{clock_};
 };
 

@@ -36,6 +36,7 @@ CASES = [
     ("ReplicasOutOfSync", [(REPLICAS + "underreplicatedpartitions", "", 2, 2), ("millrace_partitions_moving", "", 1, 2)]),
     ("ReplicasOffline", [(REPLICAS + "offlinereplicacount", "", 1, 0)]),
     ("ReplicaDamaged", [("millrace_damaged_replicas_waiting", "", 1, 0)]),
+    ("CpuStarved", [("millrace_cpu_starved", "", 1, 0)]),
     ("DiskSlow", [("millrace_disk_slow", "", 1, 0)]),
     ("LateTransaction", [("millrace_late_transaction_first_offset", "", 0, None)]),
     ("ProducerFlood", [("millrace_producers_evicted_total", "", "0+1", 5)]),

@@ -67,6 +67,7 @@ NOTES = {
     "millrace_compaction_(end_offset|dirty_ratio)": "Only for compacted topics.",
     "millrace_compaction_failed": "Only for compacted topics: the last pass met a corrupt batch or a full disk.",
     "millrace_condition.*": "See [conditional append](../operations/conditional-append.md#watch-conflicts).",
+    "millrace_cpu_starved": "See [its page](../operations/slow-disk.md#a-node-is-starved-of-cpu).",
     "millrace_damage_found_total": "A disk on which it grows is failing.",
     "millrace_disk_slow": "The node is then [demoted](../operations/slow-disk.md).",
     "millrace_disk_time_to_full_seconds": "The rates are those of the last ten minutes. Compaction is not counted.",

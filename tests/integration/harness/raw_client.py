@@ -66,6 +66,10 @@ class RawClient(socket.socket):
     def response(self) -> bytearray:
         return self._receive(int.from_bytes(self._receive(4), "big"))
 
+    def produce_error(self) -> int:
+        """Returns the error code of the next response, which is that of a Produce request for one partition."""
+        return struct.unpack(">ihqqi", self.response()[-26:])[1]
+
     def produce(self, request: bytes, in_flight: int = 1) -> list[int]:
         """Sends the request so many times. Returns the base offsets, and raises at an error."""
         for _ in range(in_flight):

@@ -1,5 +1,6 @@
 #include "broker/handler_support/stale_lookups.h"
 
+#include "broker/handler_support/disconnects.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/metadata.h"
 #include "tests/support/broker_harness/broker_harness.h"
@@ -55,11 +56,48 @@ TEST_CASE("stale lookups: a node that is cut off together with the leader sends 
   broker.shard(0).on_message(broker.now(),
                              {Lease{is_expired ? broker.now().mono : MonotonicTime::max(),
                                     {{NodeId(confirming), MonotonicTime::max()}}}});
+  REQUIRE(count_responses(broker, find) == 10);  // the lease may be renewed in a moment
+  broker.pause(kLeaseRenewalTime);
   REQUIRE(count_responses(broker, find) == expected);
   kafka::MetadataRequest metadata;
   REQUIRE(count_responses(broker, metadata) == 10);  // for no topic
   metadata.topics.reset();
   REQUIRE(count_responses(broker, metadata) == expected);
+}
+
+TEST_CASE(
+    "stale lookups: a connection stays open for a minute while the other nodes have stopped") {
+  sim::BrokerHarness broker;
+  kafka::FindCoordinatorRequest find;
+  find.key = "group";
+  broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  Lease lease{.expires_at = broker.now().mono, .stopped = {NodeId(2)}};
+  const bool have_all_stopped = GENERATE(false, true);
+  if (have_all_stopped) lease.stopped.emplace_back(3);
+  broker.shard(0).on_message(broker.now(), {lease});
+  broker.pause(kLeaseRenewalTime);
+  const ConnectionId connection = broker.connect();
+  int responses = 0;
+  for (; responses < 100; ++responses, broker.pause(std::chrono::seconds(1))) {
+    const RequestId sent = broker.send(connection, 1, find);
+    broker.settle();
+    if (broker.take_reply(sent).value().kind == Reply::Kind::kClose) break;
+  }
+  const auto spared = have_all_stopped ? kStoppedNodesDisconnectTime / std::chrono::seconds(1) : 0;
+  REQUIRE(responses == spared + kStaleLookupsMax);
+}
+
+TEST_CASE("stale lookups: a shard waits for a renewal again when a stopped node returns") {
+  MonotonicTime now;
+  LeaseTracker tracker;
+  tracker.set_lease({.expires_at = now, .stopped = {NodeId(2), NodeId(3)}});
+  REQUIRE(tracker.update(now).awaits_renewal);
+  REQUIRE(tracker.next_change() == now + kLeaseRenewalTime);
+  REQUIRE_FALSE(tracker.update(now += kLeaseRenewalTime).awaits_renewal);
+  tracker.set_lease({.expires_at = now, .stopped = {NodeId(3)}});
+  REQUIRE(tracker.update(now).awaits_renewal);
+  REQUIRE_FALSE(tracker.update(now + kLeaseRenewalTime).awaits_renewal);
 }
 
 TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {

@@ -82,6 +82,9 @@ class ReplicaGroup {
   void set_lease(NodeId node, const LeaseState& lease);
   /// The node finds its disk slow, or fast again.
   void set_disk_slow(NodeId node, bool is_slow, bool is_stepping_down);
+  void set_disk_latency(NodeId node, Duration peak) {
+    nodes_.at(node).host->set_disk_latency(peak);
+  }
   std::set<NodeId> slow_disks;  // nodes whose writes no longer become durable
   std::set<NodeId> hung_reads;  // nodes whose disk reads do not return
   /// The disk reads of a node in `hung_reads`.

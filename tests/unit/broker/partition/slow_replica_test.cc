@@ -35,6 +35,21 @@ TEST_CASE("a leader that steps down takes records only where it is needed") {
   REQUIRE(group.is_acked(later));
 }
 
+TEST_CASE("a follower may lag longer while the leader's own disk is slow") {
+  ReplicaGroup group;
+  group.set_disk_latency(kOne, seconds(4));
+  group.slow_disks = {kThree};
+  group.append("a");
+  group.pass(seconds(4 * kReplicaStallSyncs - 1));
+  REQUIRE(group.role.isr.size() == 3);
+  if (GENERATE(false, true))
+    group.set_disk_latency(kOne, Duration(0));
+  else
+    group.pass(seconds(1));
+  group.pass(std::chrono::milliseconds(500));
+  REQUIRE(group.role.isr == std::vector{kOne, kTwo});
+}
+
 TEST_CASE("a leader whose write hangs removes no follower from the ISR") {
   ReplicaGroup group;
   group.slow_disks = {kOne};

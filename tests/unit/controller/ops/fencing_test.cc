@@ -61,6 +61,26 @@ TEST_CASE("only so many leaderships go back at a time, and only to the steady") 
               .changes.size() == 5);
 }
 
+TEST_CASE("leaderships return in small batches, with short pauses between them") {
+  constexpr auto kBatch = static_cast<std::int32_t>(kPreferredElectionsMax);
+  ThreeBrokers cluster({}, 3 * (2 * kBatch + 5), 3);  // a restarted replica stays in the ISR
+  const auto led_by_first = [&] {
+    const auto& partitions = cluster.controller.committed()->topic(kTopic)->partitions;
+    return std::count_if(partitions.begin(), partitions.end(),
+                         [](const Partition& each) { return each.leader == NodeId(1); });
+  };
+  cluster.restart(1, 1);
+  while (led_by_first() == 0) cluster.pass(std::chrono::milliseconds(500), {1, 2, 3});
+  for (const std::int32_t returned : {kBatch, 2 * kBatch}) {
+    REQUIRE(led_by_first() == returned);
+    REQUIRE(cluster.controller.next_deadline() == cluster.now + kPreferredElectionPause);
+    cluster.now += kPreferredElectionPause;
+    cluster.tick();
+  }
+  REQUIRE(led_by_first() == 2 * kBatch + 5);
+  REQUIRE(cluster.controller.next_deadline() > cluster.now + kPreferredElectionPause);
+}
+
 TEST_CASE("handing over ends with the fence") {
   const auto image = ThreeBrokers::image(3);
   const auto records = hand_over(*image, NodeId(1));

@@ -1,0 +1,32 @@
+#include "broker/handler_support/disconnects.h"
+
+#include <algorithm>
+
+namespace millrace::broker {
+namespace {
+
+bool have_doubted_nodes_stopped(const MetadataView& metadata) {
+  const LeaseState& lease = metadata.lease();
+  return !lease.stopped.empty() &&
+         std::ranges::all_of(metadata.image().brokers(), [&](const auto& each) {
+           const auto& [id, broker] = each;
+           return id == metadata.self() || broker.fenced || !lease.doubts(id) ||
+                  std::ranges::count(lease.stopped, id) > 0;
+         });
+}
+
+}  // namespace
+
+bool may_reach_new_leader(HandlerContext& context, const Call& call) {
+  const MetadataView& metadata = context.metadata();
+  const bool is_demoted = !metadata.disk().reason.empty();
+  if (metadata.lease().awaits_renewal && !is_demoted) return false;
+  if (!have_doubted_nodes_stopped(metadata)) return true;
+  const MonotonicTime now = context.now().mono;
+  auto& [first, last] = context.clients().spared_disconnects(call.id.connection);
+  if (!last || now - *last > kStoppedNodesDisconnectTime / 2) first = now;
+  last = now;
+  return now - first >= kStoppedNodesDisconnectTime;
+}
+
+}  // namespace millrace::broker

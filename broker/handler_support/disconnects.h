@@ -1,0 +1,18 @@
+#pragma once
+
+#include "broker/requests/handler_context.h"
+
+/// A node without the lease closes connections, because its clients would otherwise keep requesting
+/// metadata from it. But a closed connection also has a cost: clients authenticate again, and
+/// librdkafka can deadlock when it has lost all connections.
+namespace millrace::broker {
+
+/// How long a connection stays open while every node that could know a newer leader has stopped. It
+/// is closed in the end, because a firewall that resets connections looks like a stopped process.
+inline constexpr Duration kStoppedNodesDisconnectTime = std::chrono::minutes(1);
+
+/// Whether closing the connection may get its client to a new leader. If not, the handler responds,
+/// with a retriable error where it cannot serve the request.
+[[nodiscard]] bool may_reach_new_leader(HandlerContext& context, const Call& call);
+
+}  // namespace millrace::broker

@@ -1,0 +1,76 @@
+#include "broker/recently_fenced.h"
+
+#include "proto/kafka/messages/api_versions.h"
+#include "proto/kafka/messages/list_groups.h"
+#include "proto/kafka/messages/metadata.h"
+#include "tests/support/broker_harness/broker_harness.h"
+#include "tests/support/catch.h"
+
+namespace millrace::broker {
+namespace {
+
+/// A cluster whose node 2 has been fenced, and whose node 3 has never served.
+struct WithFencedBroker {
+  WithFencedBroker(const char* software, const char* version) {
+    for (const std::uint8_t number : {2, 3}) {
+      controller::BrokerRecord record;
+      record.id = NodeId(number);
+      record.endpoints = broker.image().broker(NodeId(1))->endpoints;
+      record.incarnation = IncarnationId(Uuid({number}));
+      record.directory = DirectoryId(Uuid({number}));
+      broker.commit({record});
+    }
+    for (const bool is_fenced : {false, true}) {
+      broker.commit({controller::BrokerFenceRecord{NodeId(2), is_fenced}});
+      broker.settle();
+    }
+    kafka::ApiVersionsRequest hello;
+    hello.client_software_name = software;
+    hello.client_software_version = version;
+    broker.ask<kafka::ApiVersionsResponse>(3, hello);
+    named.allow_auto_topic_creation = false;
+    named.topics.emplace().emplace_back().name = "t";
+  }
+
+  std::size_t listed(const kafka::MetadataRequest& request) {
+    return broker.ask<kafka::MetadataResponse>(12, request).brokers.size();
+  }
+
+  sim::BrokerHarness broker;
+  kafka::MetadataRequest named;
+};
+
+TEST_CASE("recently fenced: only clients that would hang still get the broker") {
+  const auto [software, version, expected] = GENERATE(table<const char*, const char*, std::size_t>({
+      {"librdkafka", "2.10.0", 2},
+      {"confluent-kafka-python", "2.16.2-rdkafka-2.16.2", 2},
+      {"confluent-kafka-javascript", "1.4.0", 2},
+      {"node-rdkafka", "3.5.0", 2},
+      {"librdkafka", "2.0.2", 1},
+      {"apache-kafka-java", "4.3.1", 1},
+      {"kgo", "1.22.4", 1},
+  }));
+  WithFencedBroker cluster(software, version);
+  REQUIRE(cluster.listed(cluster.named) == expected);
+}
+
+TEST_CASE("recently fenced: admin requests never get the broker, and the others only for a while") {
+  WithFencedBroker cluster("librdkafka", "2.16.0");
+  kafka::MetadataRequest unnamed;
+  unnamed.topics.emplace();
+  REQUIRE(cluster.listed(unnamed) == 1);
+  unnamed.topics.reset();
+  REQUIRE(cluster.listed(unnamed) == 1);
+  cluster.broker.pause(std::chrono::minutes(15) - std::chrono::seconds(1));
+  REQUIRE(cluster.listed(cluster.named) == 2);
+  SECTION("the time ends") {
+    cluster.broker.pause(std::chrono::seconds(1));
+  }
+  SECTION("the client lists groups") {
+    cluster.broker.ask<kafka::ListGroupsResponse>(4, kafka::ListGroupsRequest());
+  }
+  REQUIRE(cluster.listed(cluster.named) == 1);
+}
+
+}  // namespace
+}  // namespace millrace::broker
