@@ -34,7 +34,10 @@ from harness.tls_files import Security
 
 MEMORY_BYTES = 512_000_000
 PASSWORD = "made-up"
-CHAOS_FAULTS = ("kill", "pause", "replace_disk", "hung_volume", "packet_loss", "transfer", "demote", "crash_member", "crash_copier")
+BASELINE_SECONDS = 75  # includes a change of the producers
+PLANNED_STALL_SECONDS = 10  # more than without a fault; six nodes and their clients share one machine
+CHAOS_FAULTS = ("kill", "pause", "replace_disk", "hung_volume", "packet_loss", "transfer", "demote", "crash_member", "crash_copier", "large_topic")
+PLANNED_CHANGES = ("rolling_restart", "move", "transfer", "demote", "large_topic")
 ZONE_FAULTS = ("zone_vanishes", "zone_cut", "zone_cut_outgoing", "zone_cut_incoming", "spike", "slow_zone")
 # One round of the schedule, which shuffles it.
 ROUND = (*CHAOS_FAULTS, *ZONE_FAULTS, *bucket_process.FAULTS, "move", "kill_zone", "kill", "zone_vanishes")
@@ -53,7 +56,7 @@ class ProductionRun(chaos.Run):
         super().__init__(options)
         self.is_tiered, self.targets = True, [node for node in self.nodes if node.rack != "rack-3"]
         self.cluster = production_load.ClusterHandle(self.servers, self.directory)
-        self.slowest_read = {}  # seconds, by kind of fault
+        self.slowest_read, self.baseline_read = {}, 0.0  # seconds, by kind of fault; without a fault
         faults = f" --faults {','.join(options.faults)}" if options.faults else ""
         print(f"the logs are in {self.directory}; to replay with another --dir: tests/chaos/production.py --seed {options.seed}"
               f" --minutes {options.minutes:g} --partitions {options.partitions}{faults}", flush=True)
@@ -124,15 +127,26 @@ class ProductionRun(chaos.Run):
                     yield "rolling_restart"
                 yield kind
 
-    def inflict_and_recover(self, kind, dice, load):
-        """Notes the longest time from a send to its acknowledgement, and to the record's arrival at the group of all orders."""
+    def measure_stalls(self, load, action):
+        """Returns the longest time from a send to its acknowledgement, and to the record's arrival at the group of all orders."""
         first = len(self.history.acknowledged)
-        self.inflict(kind, dice)
-        self.expect_health(kind)
-        chaos.wait(self.look, dice.uniform(15, 45))
+        action()
         write = max([load.orders.delay.take(), *(acknowledged - given for *_, given, acknowledged in self.history.acknowledged[first:])])
-        read = load.progress.delay.take()
-        (self.note if max(write, read) < chaos.STALL_SECONDS else self.problem)(f"{kind} has stalled a write for {write:.1f} s, and a read for {read:.1f} s")
+        return write, load.progress.delay.take()
+
+    def inflict_and_recover(self, kind, dice, load):
+        def action():
+            self.inflict(kind, dice)
+            self.expect_health(kind)
+            chaos.wait(self.look, dice.uniform(15, 45))
+        write, read = self.measure_stalls(load, action)
+        # The group's members are replaced at random times, so a planned change is judged by the writes.
+        write_max = self.baseline + (PLANNED_STALL_SECONDS if kind in PLANNED_CHANGES else chaos.STALL_SECONDS)
+        is_within = write < write_max and read < self.baseline_read + chaos.STALL_SECONDS
+        (self.note if is_within else self.problem)(f"{kind} has stalled a write for {write:.1f} s, and a read for {read:.1f} s; "
+                                                   f"without a fault {self.baseline:.1f} and {self.baseline_read:.1f} s")
+        if kind in PLANNED_CHANGES:
+            self.planned_stall = max(self.planned_stall, write)
         self.slowest[kind] = max(write, self.slowest.get(kind, 0))
         self.slowest_read[kind] = max(read, self.slowest_read.get(kind, 0))
 
@@ -141,9 +155,8 @@ class ProductionRun(chaos.Run):
         load = production_load.Load(self.cluster, self.client, self.problem, self.options.partitions)
         sampler = node_resources.Sampler(self.nodes, self.directory / "resources.jsonl")
         sampler.start()
-        chaos.wait(self.look, 30)
-        for delay in (load.orders.delay, load.progress.delay):
-            delay.take()  # of the clients' start
+        self.measure_stalls(load, lambda: chaos.wait(self.look, 30))  # of the clients' start
+        self.baseline, self.baseline_read = self.measure_stalls(load, lambda: chaos.wait(self.look, BASELINE_SECONDS))
         seconds = self.options.minutes * 60
         end, kinds = time.monotonic() + seconds, self.schedule(dice, rolling_restart_at=time.monotonic() + seconds / 6)
         while time.monotonic() < end:

@@ -1,6 +1,7 @@
 """Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME [TOPIC RECORDS]
 
 With TOPIC it copies that topic, in transactions of so many records at most. It exits at any error; the caller restarts it.
+SIGALRM ends it when the client hangs.
 """
 
 import itertools
@@ -9,6 +10,8 @@ import sys
 
 import client_settings
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
+
+HANG_SECONDS = 150
 
 
 def rewind(consumer):
@@ -39,8 +42,7 @@ def main(address, name, topic="in", records="51"):
         if revoked:  # they have no position any more, so the transaction would commit their records without offsets
             sys.exit("partitions were revoked during a transaction")
         positions = [each for each in consumer.position(consumer.assignment()) if each.offset >= 0]
-        # The call ignores its timeout, and can hang when the coordinator's node is gone: librdkafka's issues 5456 and 5511.
-        signal.alarm(15)
+        signal.alarm(HANG_SECONDS)  # the call ignores its timeout
         producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 30)
         signal.alarm(0)
         if number % 5:
