@@ -50,7 +50,7 @@ function setAttribute(element, key, value) {
 
 function updateElement(current, wanted) {
   const isChart = current instanceof HTMLCanvasElement; // the chart library sets its size
-  if (current instanceof HTMLDetailsElement) wanted.open = current.open; // the reader decides
+  if (current instanceof HTMLDetailsElement && current.dataset.key === wanted.dataset.key) wanted.open = current.open; // the reader decides
   for (const key of current.getAttributeNames()) {
     if (!wanted.hasAttribute(key) && !isChart) current.removeAttribute(key);
   }

@@ -25,8 +25,10 @@ function reasonItem(reason, tone, ...more) {
 /** One line for all warnings of a kind, which opens to show the others. */
 function warningItem(line, warnings) {
   const others = warnings.filter((each) => each.kind === line.kind).slice(1);
+  // The line moves when a reason appears above it.
+  const open = [...document.querySelectorAll('.reasons details[open]')].some((each) => each.dataset.key === line.kind);
   return reasonItem(line, 'warn', others.length > 0
-    && h('details', {}, h('summary', {}, 'Show the others'), h('ul', {}, others.map((each) => reasonItem(each, 'warn')))));
+    && h('details', { 'data-key': line.kind, open }, h('summary', {}, 'Show the others'), h('ul', {}, others.map((each) => reasonItem(each, 'warn')))));
 }
 
 function verdict(reply) {
