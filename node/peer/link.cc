@@ -217,9 +217,10 @@ Status Link::judge(const PeerHello& hello) {
 void Link::on_hello(const PeerHello& hello) {
   if (const auto ok = judge(hello); !ok) {
     context_.counters->add(&PeerCounters::refused_here);
+    give_up(ok.error());
     if (ok.error().code == ErrorCode::kAlreadyExists && events_.duplicate)
       events_.duplicate(hello.identity, ok.error());
-    return give_up(ok.error());
+    return;
   }
   timer_.cancel();
   state_ = State::kConnected;
