@@ -71,6 +71,11 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
     return refused(KafkaError::kCoordinatorNotAvailable,
                    fmt::format("{}-{} has no leader now", kind.name, index));
   }
+  // The coordinator would return NOT_COORDINATOR, after which clients repeat the lookup at once.
+  if (metadata.may_be_replaced(topic->partitions[index])) {
+    return refused(KafkaError::kCoordinatorNotAvailable,
+                   fmt::format("this node may no longer lead {}-{}", kind.name, index));
+  }
   Coordinator coordinator;
   coordinator.node_id = leader;
   coordinator.host = at->host;

@@ -9,8 +9,8 @@
 namespace millrace::broker {
 namespace {
 
-/// Gives each partition replicas on nodes 2 and 3 too, and has node 2 lead it.
-void move_leaders_to_node_two(sim::BrokerHarness& broker, const controller::Topic& topic) {
+/// Gives each partition replicas on nodes 2 and 3 too, and has `leader` lead it.
+void move_leaders_to(NodeId leader, sim::BrokerHarness& broker, const controller::Topic& topic) {
   controller::MetadataTransaction records;
   for (const std::uint8_t number : {2, 3}) {
     controller::BrokerRecord record;
@@ -23,7 +23,7 @@ void move_leaders_to_node_two(sim::BrokerHarness& broker, const controller::Topi
   for (std::int32_t index = 0; controller::Partition state : topic.partitions) {
     state.isr = state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
     state.directories.resize(3);
-    state.leader = NodeId(2);
+    state.leader = leader;
     state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
     state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
     records.emplace_back(controller::PartitionRecord{{topic.id, PartitionIndex(index++)}, state});
@@ -50,7 +50,7 @@ TEST_CASE("stale lookups: a node that is cut off together with the leader sends 
   kafka::FindCoordinatorRequest find;
   find.key = "group";
   broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
   const auto [is_expired, confirming, expected] =
       GENERATE(table<bool, int, int>({{false, 2, 10}, {true, 2, kStaleLookupsMax}, {true, 3, 10}}));
   broker.shard(0).on_message(broker.now(),
@@ -71,7 +71,7 @@ TEST_CASE(
   kafka::FindCoordinatorRequest find;
   find.key = "group";
   broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
   Lease lease{.expires_at = broker.now().mono, .stopped = {NodeId(2)}};
   const bool have_all_stopped = GENERATE(false, true);
   if (have_all_stopped) lease.stopped.emplace_back(3);
@@ -100,12 +100,24 @@ TEST_CASE("stale lookups: a shard waits for a renewal again when a stopped node 
   REQUIRE_FALSE(tracker.update(now + kLeaseRenewalTime).awaits_renewal);
 }
 
+TEST_CASE("stale lookups: a coordinator without the lease does not name itself") {
+  sim::BrokerHarness broker;
+  kafka::FindCoordinatorRequest find;
+  find.key = "group";
+  broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  move_leaders_to(NodeId(1), broker, broker.topic("__consumer_offsets"));
+  REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).node_id == NodeId(1));
+  broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
+  REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).error_code ==
+          kafka::KafkaError::kCoordinatorNotAvailable);
+}
+
 TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {
   sim::BrokerHarness broker;
   kafka::FindCoordinatorRequest find;
   find.key = "group";
   broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to_node_two(broker, broker.topic("__consumer_offsets"));
+  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
   const ConnectionId connection = broker.connect();
   for (int round = 0; round < 4 * kStaleLookupsMax; ++round) {
     broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
