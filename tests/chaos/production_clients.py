@@ -15,9 +15,6 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 WAIT_SECONDS = 180
 BATCH_RECORDS = 5
-# An idempotent librdkafka producer has five requests in flight to a node, each for one partition. While a recovery fills the CPU, a request
-# takes seconds. A single producer then falls behind, and the time in its own queue would count as a stall.
-PRODUCERS_PER_WRITER = 4
 CODECS = ("none", "lz4", "zstd", "gzip", "snappy")
 
 
@@ -66,13 +63,6 @@ def require_delivery(error, record):
     assert error is None, f"{partition_of(record)}: {error}"
 
 
-def flush_together(producers):
-    """Serves the producers in turn, so that no delivery report waits for another producer's records."""
-    end = time.monotonic() + WAIT_SECONDS
-    while sum(producer.flush(0.05) for producer in producers):
-        assert time.monotonic() < end, "records are not acknowledged"
-
-
 class Application(threading.Thread):
     def __init__(self, client, report):
         """`report` gets the text of a failure."""
@@ -97,7 +87,10 @@ class Application(threading.Thread):
 
 
 class NumberWriter(Application):
-    """Writes to the partitions in turn. Each record has its own offset as its number. Each producer lives for a minute."""
+    """Writes to the partitions in turn. Each record has its own offset as its number. Each producer lives for a minute.
+
+    One producer for all partitions is the hard case: it has five requests in flight to a node, each for one partition.
+    """
 
     def __init__(self, client, report, partitions, records_per_second):
         super().__init__(client, report)
@@ -109,21 +102,17 @@ class NumberWriter(Application):
 
     def work(self):
         turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
-        topics = sorted({topic for topic, _ in self.ends})
         while not self.stopping.is_set():
-            settings = self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000}
-            producers = [Producer(settings) for _ in topics[:PRODUCERS_PER_WRITER]]
-            producer_of = dict(zip(topics, itertools.cycle(producers)))
+            producer = Producer(self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000})
             is_alive = self.lasts(60)
             while is_alive():
                 for partition in itertools.islice(turns, self.records_per_second // 5):
                     topic, index = partition
-                    producer_of[topic].produce(topic, numbered_value(partition, self.ends[partition]), partition=index, on_delivery=self.on_delivery)
+                    producer.produce(topic, numbered_value(partition, self.ends[partition]), partition=index, on_delivery=self.on_delivery)
                     self.ends[partition] += 1
-                for producer in producers:
-                    producer.poll(0)
+                producer.poll(0)
                 self.stopping.wait(0.2)
-            flush_together(producers)
+            assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
 
     def check(self, client):
         """The client's cluster has each record once."""

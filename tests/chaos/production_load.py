@@ -109,6 +109,8 @@ class Load:
 
     def check_compaction(self):
         self.cluster.run("config set millrace.tier.upload.interval.ms=5000")  # compaction waits for the uploads
+        # The last segment may be less than 1 % of the markers that a long pass has left.
+        self.cluster.run(f"topic alter {overwriter.TOPIC} -c min.cleanable.dirty.ratio=0")
         try:
             self.overwriter.check()
         finally:
