@@ -469,6 +469,10 @@ void Shard::close(Now now) {
   impl_->handle(now, [&] { impl_->close(); });
 }
 
+bool Shard::try_admit_handshake() {
+  return impl_->dispatcher().try_admit_handshake();
+}
+
 bool Shard::awaits_followers() const {
   return impl_->awaits_followers();
 }

@@ -31,6 +31,8 @@ class Shard {
   void on_request(Now now, RequestId id, const RequestContext& context, SharedBytes frame);
   /// Drops the pending requests of the closed connection.
   void on_connection_closed(Now now, ConnectionId connection);
+  /// See PasswordCheckQueue::try_admit_handshake.
+  bool try_admit_handshake();
   void on_message(Now now, ShardMessage message);
   /// Timeouts, retention, expiry. Call it at least every kShardTickMax.
   void on_tick(Now now);

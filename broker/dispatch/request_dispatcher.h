@@ -23,6 +23,7 @@ class RequestDispatcher {
   }
   void on_command_done(CommandDone& done);
   void on_password_checked(PasswordChecked& checked);
+  bool try_admit_handshake() { return handlers_.clients().password_checks().try_admit_handshake(); }
   void on_records_checked(RecordsChecked checked);
   void on_metadata();
   void on_tick();

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/sasl/credential_lookup.h"
@@ -31,6 +32,8 @@ class PasswordCheckQueue {
  public:
   /// While more jobs wait, the newest comes first. The clients of the oldest are about to time out.
   static constexpr std::size_t kInOrderMax = 32;
+  /// While more jobs wait, one TLS handshake begins for each finished check.
+  static constexpr std::size_t kBacklogMax = 8;
 
   void add(PasswordJob job) { waiting_.emplace(job.token, std::move(job)); }
   /// Removes the job of an abandoned request, unless its check has started.
@@ -38,12 +41,20 @@ class PasswordCheckQueue {
   /// Removes and returns the next job, or returns nullopt if a check is running or no job waits.
   /// A caller that gets a job has to call on_checked() when the check has finished.
   std::optional<PasswordJob> take_next();
-  void on_checked() { is_busy_ = false; }
+  void on_checked() {
+    is_busy_ = false;
+    has_finished_check_ = true;
+  }
+  /// Whether another client may begin its TLS handshake, which then counts.
+  bool try_admit_handshake() {
+    return std::exchange(has_finished_check_, false) || waiting_.size() <= kBacklogMax;
+  }
   [[nodiscard]] std::size_t size() const { return waiting_.size(); }
 
  private:
   std::map<std::uint64_t, PasswordJob> waiting_;  // tokens increase, so oldest first
   bool is_busy_ = false;
+  bool has_finished_check_ = false;  // since the last handshake
 };
 
 }  // namespace millrace::broker

@@ -23,12 +23,12 @@ void HandshakeLimiter::begin(Place place) {
 }
 
 bool HandshakeLimiter::try_begin(Place place) {
-  if (queued_.empty() && budget_.has_time(clock_.now())) {
+  if (queued_.empty() && try_admit()) {
     begin(place);
     return true;
   }
   move_to(Stage::kQueued, place);
-  if (queued_.size() == 1) on_queued_();
+  if (queued_.size() == 1) hooks_.on_queued();
   return false;
 }
 
@@ -41,7 +41,7 @@ void HandshakeLimiter::resume() {
     if (clock_.now() - queued_.front().since >= kTimeout) {
       queued_.front().stream->on_timeout();
       ++ended;
-    } else if (budget_.has_time(clock_.now())) {
+    } else if (try_admit()) {
       Stream* const newest = queued_.back().stream;
       begin(std::prev(queued_.end()));
       if (!newest->on_admitted()) ++ended;

@@ -45,10 +45,15 @@ class HandshakeLimiter {
   };
   using Place = std::list<Entry>::iterator;
 
-  /// After `on_queued`, resume() is due soon, and again while has_queued().
-  explicit HandshakeLimiter(
-      const Clock& clock, absl::AnyInvocable<void()> on_queued = [] {})
-      : clock_(clock), on_queued_(std::move(on_queued)) {}
+  struct Hooks {
+    /// resume() is due soon, and again while has_queued().
+    absl::AnyInvocable<void()> on_queued;
+    /// See RequestHandler::try_admit_handshake.
+    absl::AnyInvocable<bool()> try_admit;
+  };
+
+  explicit HandshakeLimiter(const Clock& clock, Hooks hooks = {[] {}, [] { return true; }})
+      : clock_(clock), hooks_(std::move(hooks)) {}
 
   /// A client has connected. `stream` stays alive until it leaves.
   Place enter(Stream& stream);
@@ -77,10 +82,11 @@ class HandshakeLimiter {
  private:
   std::list<Entry>& list_of(Stage stage);
   void move_to(Stage stage, Place place);
+  bool try_admit() { return budget_.has_time(clock_.now()) && hooks_.try_admit(); }
   void begin(Place place);
 
   const Clock& clock_;
-  absl::AnyInvocable<void()> on_queued_;
+  Hooks hooks_;
   TimeBudget budget_;
   std::list<Entry> silent_;  // clients that have sent nothing yet
   std::list<Entry> queued_;

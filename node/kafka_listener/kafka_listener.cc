@@ -24,7 +24,8 @@ struct KafkaListener::LoopPart {
         sweep_timer(loop.context()),
         resume_timer(loop.context()),
         throttle_timer(loop.context()),
-        handshakes(clock, [this, &listener] { listener.resume_soon(*this); }),
+        handshakes(clock, {.on_queued = [this, &listener] { listener.resume_soon(*this); },
+                           .try_admit = [&handler] { return handler.try_admit_handshake(); }}),
         connections(clock, limits, std::move(shared), handler, {}) {}
 
   Loop& loop;

@@ -16,6 +16,9 @@ class RequestHandler {
                           SharedBytes frame) = 0;
   /// The connection is gone; replies to its requests are dropped from now on.
   virtual void on_connection_closed(broker::ConnectionId connection) = 0;
+  /// Whether a TLS handshake may begin, which then counts. A handshake is wasted if its client
+  /// times out waiting for its password check.
+  virtual bool try_admit_handshake() { return true; }
 };
 
 }  // namespace millrace::node

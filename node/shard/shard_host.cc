@@ -1,5 +1,6 @@
 #include "node/shard/shard_host.h"
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
@@ -224,11 +225,16 @@ void ShardHost::run_store(broker::GroupStoreJob job) {
   exits_.run_store(index_, std::move(job));
 }
 
+/// A check that had to wait for the CPU leaves as much time to appends before the next one begins.
 void ShardHost::check_password(broker::PasswordJob job) {
   pool_.post([this, job = std::move(job)] {
+    const MonotonicTime began = clock_.now();
+    const Duration cpu_time = cpu_time_of_this_thread();
     std::vector<broker::ShardMessage> done;
     done.push_back({broker::check_password(job)});
-    post(std::move(done));
+    const Duration waited = clock_.now() - began - (cpu_time_of_this_thread() - cpu_time);
+    constexpr Duration kPauseMax = std::chrono::milliseconds(100);  // one period of a CPU quota
+    post_after(std::clamp(waited, Duration(0), kPauseMax), std::move(done));
   });
 }
 

@@ -75,6 +75,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void on_request(broker::RequestId id, const broker::RequestContext& context,
                   SharedBytes frame) override;
   void on_connection_closed(broker::ConnectionId connection) override;
+  bool try_admit_handshake() override { return shard_->try_admit_handshake(); }
 
   /// On the loop.
   [[nodiscard]] const broker::Shard& shard() const { return *shard_; }

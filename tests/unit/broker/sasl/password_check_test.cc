@@ -33,6 +33,19 @@ TEST_CASE("password check: one matching credential is enough, and a fake one nev
   REQUIRE(check_password(job).matched.empty());
 }
 
+TEST_CASE("password queue: a backlog admits one handshake for each finished check") {
+  PasswordCheckQueue queue;
+  for (std::uint64_t token = 0; token < PasswordCheckQueue::kBacklogMax + 2; ++token) {
+    REQUIRE(queue.try_admit_handshake() == (token <= PasswordCheckQueue::kBacklogMax));
+    queue.add({token, "p", {}});
+  }
+  REQUIRE(queue.take_next());
+  REQUIRE_FALSE(queue.try_admit_handshake());
+  queue.on_checked();
+  REQUIRE(queue.try_admit_handshake());
+  REQUIRE_FALSE(queue.try_admit_handshake());
+}
+
 TEST_CASE("password queue: checks run one at a time, in order, and skip dropped jobs") {
   PasswordCheckQueue line;
   for (const std::uint64_t token : {1, 2, 3}) line.add({token, "p", {}});

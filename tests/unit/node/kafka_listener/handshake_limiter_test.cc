@@ -52,7 +52,7 @@ TEST_CASE("ten thousand half-finished handshakes cost no more than their number 
 TEST_CASE("handshakes wait for time, the newest first, and the rest time out a few at a time") {
   HandClock clock;
   int wake_ups = 0;
-  HandshakeLimiter all(clock, [&] { ++wake_ups; });
+  HandshakeLimiter all(clock, {[&] { ++wake_ups; }, [] { return true; }});
   all.timed([&] { return clock.at += TimeBudget::kSlice; });
   struct CostlyClient final : HandshakeLimiter::Stream {
     CostlyClient(HandshakeLimiter& all, HandClock& clock)
@@ -83,6 +83,18 @@ TEST_CASE("handshakes wait for time, the newest first, and the rest time out a f
   REQUIRE(all.count() == 97 - HandshakeLimiter::kEndedPerResumeMax);
   while (all.has_queued()) all.resume();
   REQUIRE(std::ranges::count(clients, true, &CostlyClient::is_admitted) == 3);
+}
+
+TEST_CASE("handshakes wait while the shard admits none") {
+  HandClock clock;
+  int admissions = 0;
+  HandshakeLimiter all(clock, {[] {}, [&] { return admissions-- > 0; }});
+  std::deque<Client> clients;
+  for (int i = 0; i < 5; ++i) clients.emplace_back(all).begin();
+  REQUIRE(std::ranges::count(clients, true, &Client::is_admitted) == 0);
+  admissions = 2;
+  all.resume();
+  REQUIRE(std::ranges::count(clients, true, &Client::is_admitted) == 2);
 }
 
 TEST_CASE("a client that is silent, or alone, has the whole time") {
