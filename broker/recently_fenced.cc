@@ -1,5 +1,6 @@
 #include "broker/recently_fenced.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace millrace::broker {
@@ -17,9 +18,10 @@ void RecentlyFenced::on_image(const controller::MetadataImage& image, MonotonicT
   }
 }
 
-bool RecentlyFenced::contains(NodeId broker, MonotonicTime now) const {
+bool RecentlyFenced::contains(NodeId broker, MonotonicTime after, MonotonicTime now) const {
   const auto found = fenced_since_.find(broker);
-  return found != fenced_since_.end() && found->second && now - *found->second < kFencedListingTime;
+  return found != fenced_since_.end() && found->second &&
+         *found->second > std::max(after, now - kFencedListingTime);
 }
 
 }  // namespace millrace::broker

@@ -17,8 +17,8 @@ inline constexpr Duration kFencedListingTime = std::chrono::minutes(15);
 class RecentlyFenced {
  public:
   void on_image(const controller::MetadataImage& image, MonotonicTime now);
-  /// Whether the broker is fenced, and may have served within kFencedListingTime.
-  [[nodiscard]] bool contains(NodeId broker, MonotonicTime now) const;
+  /// Whether the broker is fenced, and may have served after `after` and within kFencedListingTime.
+  [[nodiscard]] bool contains(NodeId broker, MonotonicTime after, MonotonicTime now) const;
 
  private:
   bool has_image_ = false;

@@ -27,14 +27,25 @@ constexpr std::int16_t kFirstWithListenerNotFound = 6;
 
 using TopicAnswer = MetadataResponse::MetadataResponseTopic;
 
-/// Whether the response also lists the brokers that were fenced lately. Producers and consumers
-/// name their topics. Admin clients mostly do not, and would send requests to every listed broker.
-bool lists_fenced_brokers(HandlerContext& context, const Call& call,
-                          const MetadataRequest& request) {
-  if (!request.topics || request.topics->empty()) return false;
+/// Admin clients would send requests to a fenced broker. They name no topic, or all that they have
+/// listed before, with the internal ones. Only producers allow the creation of topics.
+bool is_from_admin_client(const MetadataRequest& request) {
+  if (!request.topics || request.topics->empty()) return true;
+  return !request.allow_auto_topic_creation &&
+         std::ranges::any_of(*request.topics, [](const auto& topic) {
+           return topic.name && is_internal_topic(*topic.name);
+         });
+}
+
+/// Returns the time until which the response omits fenced brokers. A client that has dropped a
+/// broker gains nothing from getting it back.
+MonotonicTime omit_fenced_until(HandlerContext& context, const Call& call,
+                                const MetadataRequest& request) {
   const auto& [name, version] = context.clients().software(call.id.connection);
-  return hangs_after_broker_removal(name, version) &&
-         !context.clients().lists_groups(call.id.connection);
+  if (!hangs_after_broker_removal(name, version)) return MonotonicTime::max();
+  MonotonicTime& until = context.clients().omits_fenced_until(call.id.connection);
+  if (is_from_admin_client(request)) until = std::max(until, context.now().mono);
+  return until;
 }
 
 /// Makes one answer out of the shard's image.
@@ -47,7 +58,7 @@ class Answering {
         call_(call),
         request_(request),
         now_(context.now().mono),
-        lists_fenced_(lists_fenced_brokers(context, call, request)) {}
+        omits_fenced_until_(omit_fenced_until(context, call, request)) {}
 
   MetadataResponse answer() {
     response_.cluster_id = metadata_.image().full_cluster_id().to_string();
@@ -77,7 +88,7 @@ class Answering {
 
   void add_brokers() {
     for (const auto& [id, broker] : metadata_.image().brokers()) {
-      if (broker.fenced && !(lists_fenced_ && metadata_.recently_fenced().contains(id, now_)))
+      if (broker.fenced && !metadata_.recently_fenced().contains(id, omits_fenced_until_, now_))
         continue;
       const controller::Endpoint* const at = find_endpoint(broker, call_.context.listener);
       if (at != nullptr) add_broker(broker, *at);
@@ -189,7 +200,7 @@ class Answering {
   const Call& call_;
   const MetadataRequest& request_;
   const MonotonicTime now_;
-  const bool lists_fenced_;
+  const MonotonicTime omits_fenced_until_;
   MetadataResponse response_;
   // As in Kafka, a name or an id that the request repeats is in the response once.
   std::set<std::string_view> names_;

@@ -47,7 +47,8 @@ class PendingListGroups final : public PendingRequestFor<ShardGroupsResponse> {
 }  // namespace
 
 void start_list_groups(HandlerContext& context, Call call, kafka::ListGroupsRequest request) {
-  context.clients().lists_groups(call.id.connection) = true;
+  // The client sends this request to every broker that it knows.
+  context.clients().omits_fenced_until(call.id.connection) = MonotonicTime::max();
   const Token token = context.pending().next_token();
   const std::size_t shards = context.config().shard_count;
   for (std::size_t shard = 0; shard < shards; ++shard)

@@ -57,8 +57,10 @@ class ClientSessions {
   SparedDisconnects& spared_disconnects(ConnectionId connection) {
     return sessions_[connection].spared_disconnects;
   }
-  /// Whether the client has sent ListGroups, which it sends to every broker that it knows.
-  bool& lists_groups(ConnectionId connection) { return sessions_[connection].lists_groups; }
+  /// Metadata responses on the connection omit the brokers that were fenced until this time.
+  MonotonicTime& omits_fenced_until(ConnectionId connection) {
+    return sessions_[connection].omits_fenced_until;
+  }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
@@ -89,7 +91,7 @@ class ClientSessions {
     RejectedBatches rejected_batches;
     StaleLookups stale_lookups;
     SparedDisconnects spared_disconnects;
-    bool lists_groups = false;
+    MonotonicTime omits_fenced_until = MonotonicTime::min();
     std::unique_ptr<SaslSession> sasl;
   };
 

@@ -44,7 +44,7 @@ struct WriterLog {
   std::uint64_t pending_bytes = 0;
   bool new_files = false;          // whose names are not durable yet
   bool flushing = false;           // the next round syncs all segments that need it
-  bool has_memory_writes = false;  // with Durability::kMemory, since the last flush
+  bool has_memory_writes = false;  // or a truncated failed write, since the last flush
   LogRef ref;
   std::vector<Offset> dirty;  // segments with bytes that a round has to make durable
   std::vector<DeleteSegmentsOp> deletions;

@@ -270,6 +270,16 @@ void BrokerHarness::apply(const controller::MetadataTransaction& records) {
   controller_->become_active(now_.mono);
 }
 
+void BrokerHarness::register_other_broker(NodeId id) {
+  const Uuid uuid({static_cast<std::uint8_t>(id.value())});
+  controller::BrokerRecord record;
+  record.id = id;
+  record.endpoints = image().broker(NodeId(1))->endpoints;
+  record.incarnation = IncarnationId(uuid);
+  record.directory = DirectoryId(uuid);
+  commit({record});
+}
+
 void BrokerHarness::commit(const controller::MetadataTransaction& records) {
   apply(records);
   publish();

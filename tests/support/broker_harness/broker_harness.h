@@ -136,6 +136,8 @@ class BrokerHarness {
                        std::map<std::string, std::string> configs = {});
   /// Changes metadata as if another node had.
   void commit(const controller::MetadataTransaction& records);
+  /// Registers a fenced broker with this node's endpoints.
+  void register_other_broker(NodeId id);
   [[nodiscard]] const controller::MetadataImage& image() const { return *controller_->committed(); }
   [[nodiscard]] const controller::Topic& topic(const std::string& name) const;
   /// Ends the process; with `power_cut` what was not synced may be lost. Starts it again.

@@ -12,24 +12,22 @@ namespace {
 /// A cluster whose node 2 has been fenced, and whose node 3 has never served.
 struct WithFencedBroker {
   WithFencedBroker(const char* software, const char* version) {
-    for (const std::uint8_t number : {2, 3}) {
-      controller::BrokerRecord record;
-      record.id = NodeId(number);
-      record.endpoints = broker.image().broker(NodeId(1))->endpoints;
-      record.incarnation = IncarnationId(Uuid({number}));
-      record.directory = DirectoryId(Uuid({number}));
-      broker.commit({record});
-    }
-    for (const bool is_fenced : {false, true}) {
-      broker.commit({controller::BrokerFenceRecord{NodeId(2), is_fenced}});
-      broker.settle();
-    }
+    broker.register_other_broker(NodeId(2));
+    broker.register_other_broker(NodeId(3));
+    unfence_and_fence();
     kafka::ApiVersionsRequest hello;
     hello.client_software_name = software;
     hello.client_software_version = version;
     broker.ask<kafka::ApiVersionsResponse>(3, hello);
     named.allow_auto_topic_creation = false;
     named.topics.emplace().emplace_back().name = "t";
+  }
+
+  void unfence_and_fence() {
+    for (const bool is_fenced : {false, true}) {
+      broker.commit({controller::BrokerFenceRecord{NodeId(2), is_fenced}});
+      broker.settle();
+    }
   }
 
   std::size_t listed(const kafka::MetadataRequest& request) {
@@ -54,22 +52,43 @@ TEST_CASE("recently fenced: only clients that would hang still get the broker") 
   REQUIRE(cluster.listed(cluster.named) == expected);
 }
 
-TEST_CASE("recently fenced: admin requests never get the broker, and the others only for a while") {
+TEST_CASE("recently fenced: a connection gets the broker for a while, and never again") {
   WithFencedBroker cluster("librdkafka", "2.16.0");
-  kafka::MetadataRequest unnamed;
-  unnamed.topics.emplace();
-  REQUIRE(cluster.listed(unnamed) == 1);
-  unnamed.topics.reset();
-  REQUIRE(cluster.listed(unnamed) == 1);
   cluster.broker.pause(std::chrono::minutes(15) - std::chrono::seconds(1));
   REQUIRE(cluster.listed(cluster.named) == 2);
+  kafka::MetadataRequest other = cluster.named;
   SECTION("the time ends") {
     cluster.broker.pause(std::chrono::seconds(1));
   }
   SECTION("the client lists groups") {
     cluster.broker.ask<kafka::ListGroupsResponse>(4, kafka::ListGroupsRequest());
   }
+  SECTION("the client requests no topic") {
+    other.topics.emplace();
+    REQUIRE(cluster.listed(other) == 1);
+  }
+  SECTION("the client requests all topics") {
+    other.topics.reset();
+    REQUIRE(cluster.listed(other) == 1);
+  }
+  SECTION("the client names an internal topic, and is no producer") {
+    other.topics->emplace_back().name = "__consumer_offsets";
+    other.allow_auto_topic_creation = true;
+    REQUIRE(cluster.listed(other) == 2);
+    other.allow_auto_topic_creation = false;
+    REQUIRE(cluster.listed(other) == 1);
+  }
   REQUIRE(cluster.listed(cluster.named) == 1);
+}
+
+TEST_CASE("recently fenced: an admin request does not hide a broker that is fenced later") {
+  WithFencedBroker cluster("librdkafka", "2.16.0");
+  kafka::MetadataRequest all;
+  all.topics.reset();
+  REQUIRE(cluster.listed(all) == 1);
+  cluster.broker.pause(std::chrono::seconds(1));
+  cluster.unfence_and_fence();
+  REQUIRE(cluster.listed(cluster.named) == 2);
 }
 
 }  // namespace

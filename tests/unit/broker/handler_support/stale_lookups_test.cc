@@ -12,13 +12,9 @@ namespace {
 /// Gives each partition replicas on nodes 2 and 3 too, and has `leader` lead it.
 void move_leaders_to(NodeId leader, sim::BrokerHarness& broker, const controller::Topic& topic) {
   controller::MetadataTransaction records;
-  for (const std::uint8_t number : {2, 3}) {
-    controller::BrokerRecord record;
-    record.id = NodeId(number);
-    record.endpoints = broker.image().broker(NodeId(1))->endpoints;
-    record.incarnation = IncarnationId(Uuid({number}));
-    record.directory = DirectoryId(Uuid({number}));
-    records.insert(records.end(), {record, controller::BrokerFenceRecord{record.id, false}});
+  for (const NodeId id : {NodeId(2), NodeId(3)}) {
+    broker.register_other_broker(id);
+    records.emplace_back(controller::BrokerFenceRecord{id, false});
   }
   for (std::int32_t index = 0; controller::Partition state : topic.partitions) {
     state.isr = state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
@@ -32,12 +28,22 @@ void move_leaders_to(NodeId leader, sim::BrokerHarness& broker, const controller
   broker.settle();
 }
 
-/// Sends the request up to ten times on a new connection, until that is closed.
+/// Returns a request for a group whose coordinator is `leader`.
+kafka::FindCoordinatorRequest find_group_of(NodeId leader, sim::BrokerHarness& broker) {
+  kafka::FindCoordinatorRequest find;
+  find.key = "group";
+  broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  move_leaders_to(leader, broker, broker.topic("__consumer_offsets"));
+  return find;
+}
+
+/// Sends the request up to `count_max` times on a new connection, until that is closed.
 template <class Request>
-int count_responses(sim::BrokerHarness& broker, const Request& request) {
+int count_responses(sim::BrokerHarness& broker, const Request& request, int count_max = 10,
+                    std::chrono::milliseconds interval = {}) {
   const ConnectionId connection = broker.connect();
   int count = 0;
-  for (; count < 10; ++count) {
+  for (; count < count_max; ++count, broker.pause(interval)) {
     const RequestId sent = broker.send(connection, 1, request);
     broker.settle();
     if (broker.take_reply(sent).value().kind == Reply::Kind::kClose) break;
@@ -47,10 +53,7 @@ int count_responses(sim::BrokerHarness& broker, const Request& request) {
 
 TEST_CASE("stale lookups: a node that is cut off together with the leader sends clients on") {
   sim::BrokerHarness broker;
-  kafka::FindCoordinatorRequest find;
-  find.key = "group";
-  broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
+  const auto find = find_group_of(NodeId(2), broker);
   const auto [is_expired, confirming, expected] =
       GENERATE(table<bool, int, int>({{false, 2, 10}, {true, 2, kStaleLookupsMax}, {true, 3, 10}}));
   broker.shard(0).on_message(broker.now(),
@@ -68,24 +71,14 @@ TEST_CASE("stale lookups: a node that is cut off together with the leader sends 
 TEST_CASE(
     "stale lookups: a connection stays open for a minute while the other nodes have stopped") {
   sim::BrokerHarness broker;
-  kafka::FindCoordinatorRequest find;
-  find.key = "group";
-  broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
+  const auto find = find_group_of(NodeId(2), broker);
   Lease lease{.expires_at = broker.now().mono, .stopped = {NodeId(2)}};
   const bool have_all_stopped = GENERATE(false, true);
   if (have_all_stopped) lease.stopped.emplace_back(3);
   broker.shard(0).on_message(broker.now(), {lease});
   broker.pause(kLeaseRenewalTime);
-  const ConnectionId connection = broker.connect();
-  int responses = 0;
-  for (; responses < 100; ++responses, broker.pause(std::chrono::seconds(1))) {
-    const RequestId sent = broker.send(connection, 1, find);
-    broker.settle();
-    if (broker.take_reply(sent).value().kind == Reply::Kind::kClose) break;
-  }
   const auto spared = have_all_stopped ? kStoppedNodesDisconnectTime / std::chrono::seconds(1) : 0;
-  REQUIRE(responses == spared + kStaleLookupsMax);
+  REQUIRE(count_responses(broker, find, 100, std::chrono::seconds(1)) == spared + kStaleLookupsMax);
 }
 
 TEST_CASE("stale lookups: a shard waits for a renewal again when a stopped node returns") {
@@ -102,10 +95,7 @@ TEST_CASE("stale lookups: a shard waits for a renewal again when a stopped node 
 
 TEST_CASE("stale lookups: a coordinator without the lease does not name itself") {
   sim::BrokerHarness broker;
-  kafka::FindCoordinatorRequest find;
-  find.key = "group";
-  broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to(NodeId(1), broker, broker.topic("__consumer_offsets"));
+  const auto find = find_group_of(NodeId(1), broker);
   REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).node_id == NodeId(1));
   broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
   REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).error_code ==
@@ -114,10 +104,7 @@ TEST_CASE("stale lookups: a coordinator without the lease does not name itself")
 
 TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {
   sim::BrokerHarness broker;
-  kafka::FindCoordinatorRequest find;
-  find.key = "group";
-  broker.ask<kafka::FindCoordinatorResponse>(1, find);
-  move_leaders_to(NodeId(2), broker, broker.topic("__consumer_offsets"));
+  const auto find = find_group_of(NodeId(2), broker);
   const ConnectionId connection = broker.connect();
   for (int round = 0; round < 4 * kStaleLookupsMax; ++round) {
     broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
