@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <deque>
 #include <optional>
 
 #include "base/clock.h"
@@ -14,22 +15,37 @@ namespace millrace::node {
 /// The loop's thread calls on_tick(); any thread may call delay().
 class StarvationMeter {
  public:
-  /// A shorter time between two ticks does not count, ...
-  static constexpr Duration kGapMin = std::chrono::milliseconds(250);
-  /// ... and neither does one in which the thread ran for more than one of so many parts.
+  /// A time between two ticks counts as a gap if it is longer than one period of a CPU quota, ...
+  static constexpr Duration kGapMin = std::chrono::milliseconds(140);
+  /// ... and the thread ran for at most one of so many parts of it.
   static constexpr int kGapPerCpuTime = 5;
+  /// The loop is starved after two gaps of this length in a row, ...
+  static constexpr Duration kLongGap = std::chrono::milliseconds(250);
+  /// ... or if the gaps of the last kWindow, without the longest one, add up to kLostTimeMin.
+  static constexpr Duration kWindow = std::chrono::seconds(4);
+  static constexpr Duration kLostTimeMin = std::chrono::milliseconds(1'500);
 
   /// `cpu_time`: what the thread has used since it began.
   void on_tick(MonotonicTime now, Duration cpu_time);
-  /// The shorter of two long gaps in a row, or 0 if the loop is not starved.
+  /// The typical length of the gaps, or 0 if the loop is not starved.
   [[nodiscard]] Duration delay(MonotonicTime now) const;
 
  private:
+  struct Gap {
+    MonotonicTime end;
+    Duration length;
+  };
+
+  [[nodiscard]] Duration delay_in_a_row(MonotonicTime now) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] Duration delay_in_window() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+
   mutable Mutex mutex_;
   std::optional<MonotonicTime> last_tick_ ABSL_GUARDED_BY(mutex_);
   Duration cpu_time_ ABSL_GUARDED_BY(mutex_){0};
-  std::array<Duration, 2> gaps_
-      ABSL_GUARDED_BY(mutex_){};  // the newest first; 0 if it did not count
+  /// The newest first; 0 if the time was no gap.
+  std::array<Duration, 2> last_two_ ABSL_GUARDED_BY(mutex_){};
+  std::deque<Gap> window_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::node

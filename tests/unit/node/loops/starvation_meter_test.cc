@@ -17,6 +17,10 @@ TEST_CASE("starvation meter: only repeated waits for the CPU count") {
           {"busy", {900, 900}, 400, 10, 0},
           {"starved", {700, 900}, 5, 10, 700},
           {"starved, and late again", {50, 900}, 5, 600, 600},
+          {"paused, and late once", {4000, 200, 50}, 1, 10, 0},
+          {"throttled in every period", std::vector(40, 100), 1, 10, 0},
+          {"late now and then", {200, 50, 200, 100, 400, 50}, 1, 10, 0},
+          {"mostly late", {300, 50, 300, 100, 600, 300, 50, 300, 100, 300, 50}, 1, 10, 300},
           {"recovered", {900, 900, 50}, 5, 10, 0},
       }));
   INFO(what);
