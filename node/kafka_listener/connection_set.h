@@ -21,6 +21,9 @@ namespace millrace::node {
 /// thread may read. It is not pure only in that it logs.
 class ConnectionSet final : private ConnectionHost {
  public:
+  /// Metadata and other lookups get one of so many parts of the loop's time.
+  static constexpr int kLookupTimeParts = 5;
+
   struct Shared {
     std::shared_ptr<BlockPool> pool;
     ClientMemory memory;
@@ -111,7 +114,7 @@ class ConnectionSet final : private ConnectionHost {
   ByMemoryUse<MemoryBudget::Decisions> decisions_;   // at the last sweep
   std::deque<broker::ConnectionId> urgent_lookups_;  // take turns with the other lookups
   bool is_urgent_turn_ = true;
-  TimeBudget lookup_time_;
+  TimeBudget lookup_time_{kLookupTimeParts};
   MonotonicTime next_release_;
   std::set<std::pair<MonotonicTime, broker::ConnectionId>> throttle_ends_;
   std::vector<Entry> retired_;

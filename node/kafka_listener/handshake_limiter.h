@@ -25,6 +25,8 @@ class HandshakeLimiter {
   /// A handshake takes some 50 KB.
   static constexpr std::size_t kConcurrentMax = 2000;
   static constexpr Duration kTimeout = std::chrono::seconds(10);
+  /// Handshakes get one of so many parts of the loop's time.
+  static constexpr int kTimeParts = 2;
   /// Queued connections that one resume() ends. The clients of a storm time out together.
   static constexpr int kEndedPerResumeMax = 8;
 
@@ -87,7 +89,7 @@ class HandshakeLimiter {
 
   const Clock& clock_;
   Hooks hooks_;
-  TimeBudget budget_;
+  TimeBudget budget_{kTimeParts};
   std::list<Entry> silent_;  // clients that have sent nothing yet
   std::list<Entry> queued_;
   std::list<Entry> in_progress_;

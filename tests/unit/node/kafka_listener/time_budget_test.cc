@@ -8,9 +8,10 @@ namespace {
 
 constexpr std::int16_t kMetadataKey = 3;
 
-TEST_CASE("time budget: work gets half of the time, and a long step costs a bounded pause") {
+TEST_CASE("time budget: work gets its part of the time, and a long step costs a bounded pause") {
   constexpr Duration kStep = std::chrono::microseconds(100);
-  TimeBudget budget;
+  const int parts = GENERATE(2, 5);
+  TimeBudget budget(parts);
   MonotonicTime now;
   int steps = 0;
   for (int i = 0; i < 10'000; ++i, now += kStep) {
@@ -18,11 +19,11 @@ TEST_CASE("time budget: work gets half of the time, and a long step costs a boun
     budget.charge(now, now + kStep);
     ++steps;
   }
-  REQUIRE((steps >= 5'000 && steps <= 5'020));
+  REQUIRE((steps >= 10'000 / parts && steps <= 10'000 / parts + 20));
   budget.charge(now, now + std::chrono::seconds(1));
   now += std::chrono::seconds(1);
-  REQUIRE_FALSE(budget.has_time(now + TimeBudget::kDebtMax));
-  REQUIRE(budget.has_time(now + TimeBudget::kDebtMax + kStep));
+  REQUIRE_FALSE(budget.has_time(now + (parts - 1) * TimeBudget::kDebtMax));
+  REQUIRE(budget.has_time(now + (parts - 1) * TimeBudget::kDebtMax + kStep));
 }
 
 TEST_CASE(
@@ -43,7 +44,7 @@ TEST_CASE(
     return std::exchange(served, {});
   };
   const auto resume = [&] {
-    bench.clock.elapsed += TimeBudget::kSlice;
+    bench.clock.elapsed += (ConnectionSet::kLookupTimeParts - 1) * TimeBudget::kSlice;
     bench.set.resume_paused();
     return serve();
   };
