@@ -28,8 +28,9 @@ constexpr auto kCreationPatience = std::chrono::milliseconds(50);
 /// An image waits at most this long for its own directories, because the lease is not renewed while
 /// the shards lack an image.
 constexpr auto kCreationWaitMax = std::chrono::seconds(1);
-/// A shard gets at most so many new logs at a time, because its other partitions wait meanwhile.
-constexpr std::size_t kLogsPerSliceMax = 250;
+/// A shard gets at most so many new logs in one tick, because its other partitions wait while these
+/// catch up and join their ISRs.
+constexpr std::size_t kLogsPerSliceMax = 64;
 /// Partitions for which the disk had no space are tried again this often.
 constexpr auto kCreateAgainInterval = std::chrono::seconds(1);
 
