@@ -86,7 +86,7 @@ class UpgradeTest(unittest.TestCase):
         with self.assertRaisesRegex(confluent_kafka.KafkaException, "millrace.version 3"):
             confluent_kafka.Producer({"bootstrap.servers": self.cluster.address, "transactional.id": "early", "log_level": 0}).init_transactions(10)
         self.cluster.millrace(self.cluster.address, "feature", "raise", "millrace.version")
-        copiers = Copiers(self, self.cluster, ("java", "confluent-newest"))
+        copiers = Copiers(self, self.cluster, ("java", "confluent-newest"), has_old_nodes=True)
         copiers.write(RECORDS)
         copiers.wait_for(1)
         self.cluster.millrace(self.cluster.address, "feature", "raise", "transaction.version")

@@ -1,6 +1,7 @@
 """Programs that copy the topic `in` in transactions, each to a topic of its own, and the check that they did so exactly once."""
 
 import json
+import os
 import pathlib
 import subprocess
 
@@ -23,8 +24,10 @@ def command_of(client):
 
 
 class Copiers:
-    def __init__(self, test, cluster, clients=CLIENTS):
+    def __init__(self, test, cluster, clients=CLIENTS, has_old_nodes: bool = False):
+        """Nodes before 0.5.0 can hang librdkafka's transactions, so with `has_old_nodes` a hung copier is restarted."""
         self.test, self.cluster, self.written = test, cluster, 0
+        self.environment = os.environ | ({"COPY_HANG_SECONDS": "15"} if has_old_nodes else {})
         for topic in ("in", *clients):
             cluster.millrace(cluster.addresses(), "topic", "create", topic, "-p", str(PARTITIONS), "-r", "3", "-c", "segment.bytes=1MiB")
         self.producer = confluent_kafka.Producer({"bootstrap.servers": cluster.addresses(), "enable.idempotence": True, "log_level": 0})
@@ -37,7 +40,8 @@ class Copiers:
 
     def start(self, client):
         with open(self.log_of(client), "ab") as log:
-            return subprocess.Popen([*command_of(client), self.cluster.addresses(), client], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            return subprocess.Popen([*command_of(client), self.cluster.addresses(), client], env=self.environment,
+                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def kill(self):
         for process in self.processes.values():

@@ -16,7 +16,7 @@ class UpgradeLoad:
         cluster.millrace(cluster.addresses(), "topic", "create", "old", "-p", "3", "-r", "3")
         self.writers = AckedWriters(test, cluster, "old", 3, [acked_writers.librdkafka, acked_writers.java])
         self.topics = TopicWriter(test, cluster)
-        self.copiers = Copiers(test, cluster, ("java", "confluent-newest"))
+        self.copiers = Copiers(test, cluster, ("java", "confluent-newest"), has_old_nodes=True)
         self.group_input = Load(test, cluster, "shared", 4)
         self.groups = [Members(test, cluster, "confluent-kafka", protocol, self.group_input) for protocol in ("classic", "consumer")]
         for group in self.groups * 2:

@@ -1,17 +1,18 @@
 """Copies the topic `in` to the topic NAME exactly once, and aborts every fifth transaction:  copy_peer.py ADDRESS NAME [TOPIC RECORDS]
 
 With TOPIC it copies that topic, in transactions of so many records at most. It exits at any error; the caller restarts it.
-SIGALRM ends it when the client hangs.
+SIGALRM ends it when the client hangs for COPY_HANG_SECONDS.
 """
 
 import itertools
+import os
 import signal
 import sys
 
 import client_settings
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
 
-HANG_SECONDS = 150
+HANG_SECONDS = int(os.environ.get("COPY_HANG_SECONDS", "150"))
 
 
 def rewind(consumer):
