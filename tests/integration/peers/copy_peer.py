@@ -10,7 +10,7 @@ import signal
 import sys
 
 import client_settings
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer, libversion
 
 HANG_SECONDS = int(os.environ.get("COPY_HANG_SECONDS", "150"))
 
@@ -23,7 +23,9 @@ def rewind(consumer):
 
 def main(address, name, topic="in", records="51"):
     common = {"bootstrap.servers": address, "reconnect.backoff.max.ms": 500, "topic.metadata.refresh.interval.ms": 2000, **client_settings.inherited()}
-    producer = Producer({**common, "transactional.id": name, "transaction.timeout.ms": 10_000})
+    # See docs/operations/transactions.md; without it the producer can hang after an outage of all nodes.
+    recovery = {"metadata.recovery.strategy": "none"} if libversion()[1] >= 0x020A0000 else {}
+    producer = Producer({**common, **recovery, "transactional.id": name, "transaction.timeout.ms": 10_000})
     producer.init_transactions(30)
     consumer = Consumer({**common, "group.id": name, "group.instance.id": name, "auto.offset.reset": "earliest",
                          "enable.auto.commit": False, "session.timeout.ms": 6000})
