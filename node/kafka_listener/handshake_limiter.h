@@ -14,8 +14,9 @@ namespace millrace::node {
 /// TimeBudget, memory by the number of concurrent handshakes, everything else by a timeout. A new
 /// client never waits behind stalled ones: at the limit the oldest handshake is aborted.
 ///
-/// Only the first step of a handshake waits for time, and the newest client comes first. So a
-/// client that is admitted authenticates before its own timeout, however many others wait.
+/// Only the first step of a handshake waits, for time and for Hooks::try_admit, and the newest
+/// client comes first. So a client that is admitted authenticates before its own timeout, however
+/// many others wait.
 ///
 /// Owner: one loop of the listener; lives on that loop. Pure. Invariants:
 /// 1. At most kConcurrentMax handshakes are in progress.
