@@ -81,6 +81,8 @@ class KafkaCluster:
             "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3, "group.initial.rebalance.delay.ms": 0,
             "broker.heartbeat.interval.ms": 500, "broker.session.timeout.ms": 4000,
             "log.cleaner.backoff.ms": 500, "log.cleaner.dedupe.buffer.size": 4 << 20,
+            # A killed Kafka forgets each DeleteRecords since its last checkpoint, and by default writes the first one after 30 s.
+            "log.initial.task.delay.ms": 0, "log.flush.start.offset.checkpoint.interval.ms": 200,
         }
 
     def wait_until_serving(self) -> None:
