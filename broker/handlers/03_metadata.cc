@@ -37,10 +37,10 @@ bool is_from_admin_client(const MetadataRequest& request) {
          });
 }
 
-/// Returns the time until which the response omits fenced brokers. A client that has dropped a
-/// broker gains nothing from getting it back.
-MonotonicTime omit_fenced_until(HandlerContext& context, const Call& call,
-                                const MetadataRequest& request) {
+/// Updates and returns the time until which the connection's responses omit fenced brokers. A
+/// client that has dropped a broker gains nothing from getting it back.
+MonotonicTime update_omit_fenced_time(HandlerContext& context, const Call& call,
+                                      const MetadataRequest& request) {
   const auto& [name, version] = context.clients().software(call.id.connection);
   if (!hangs_after_broker_removal(name, version)) return MonotonicTime::max();
   MonotonicTime& until = context.clients().omits_fenced_until(call.id.connection);
@@ -51,14 +51,15 @@ MonotonicTime omit_fenced_until(HandlerContext& context, const Call& call,
 /// Makes one answer out of the shard's image.
 class Answering {
  public:
-  Answering(HandlerContext& context, const Call& call, const MetadataRequest& request)
+  Answering(HandlerContext& context, const Call& call, const MetadataRequest& request,
+            MonotonicTime omits_fenced_until)
       : self_(context.config().node_id),
         metadata_(context.metadata()),
         access_(context.access(call)),
         call_(call),
         request_(request),
         now_(context.now().mono),
-        omits_fenced_until_(omit_fenced_until(context, call, request)) {}
+        omits_fenced_until_(omits_fenced_until) {}
 
   MetadataResponse answer() {
     response_.cluster_id = metadata_.image().full_cluster_id().to_string();
@@ -230,7 +231,8 @@ class PendingAutoCreate final : public ControllerRequest {
   std::optional<MutationQuota> quota;  // set if the request creates topics
 
   void finish(HandlerContext& context, const controller::CommandResult& result) override {
-    MetadataResponse response = Answering(context, call_, request_).answer();
+    const MonotonicTime omits_fenced_until = update_omit_fenced_time(context, call_, request_);
+    MetadataResponse response = Answering(context, call_, request_, omits_fenced_until).answer();
     std::map<std::string_view, KafkaError> errors;
     for (const auto& item : result.items) {
       // Somebody else was faster: fine. Otherwise the reason is more use than "unknown".

@@ -11,6 +11,7 @@
 #include "controller/metadata/codec.h"
 #include "controller/placement/voter_racks.h"
 #include "node/log/log.h"
+#include "node/metadata/log_slices.h"
 #include "node/metadata_log/raft_entry.h"
 #include "node/partitions/assignment.h"
 
@@ -28,10 +29,6 @@ constexpr auto kCreationPatience = std::chrono::milliseconds(50);
 /// An image waits at most this long for its own directories, because the lease is not renewed while
 /// the shards lack an image.
 constexpr auto kCreationWaitMax = std::chrono::seconds(1);
-/// A shard gets at most so many new logs in one tick, because its other partitions wait meanwhile.
-/// The logs of a reassignment cost more: they catch up, join their ISRs and may become leaders.
-constexpr std::size_t kLogsPerSliceMax = 250;
-constexpr std::size_t kReassignedLogsPerSliceMax = 64;
 /// Partitions for which the disk had no space are tried again this often.
 constexpr auto kCreateAgainInterval = std::chrono::seconds(1);
 
@@ -416,22 +413,9 @@ void MetadataHost::create(const ImagePtr& image) {
 void MetadataHost::publish_created() {
   if (!creation_ || !creation_->made) return;
   const ImagePtr image = creation_->image;
-  LogsByShard& all = creation_->made->logs;
-  const auto slice_size = [&](const auto& logs) -> std::ptrdiff_t {
-    const auto* const state = logs.empty() ? nullptr : image->partition(logs.back().id);
-    const bool is_reassigned = state != nullptr && state->adding != 0;
-    return std::min(logs.size(), is_reassigned ? kReassignedLogsPerSliceMax : kLogsPerSliceMax);
-  };
-  if (std::ranges::all_of(all,
-                          [&](const auto& logs) { return slice_size(logs) == std::ssize(logs); }))
-    return finish_creation(image, *std::move(creation_->made));
-  LogsByShard slice;
-  for (auto& logs : all) {
-    const auto first = logs.end() - slice_size(logs);
-    slice.emplace_back(std::make_move_iterator(first), std::make_move_iterator(logs.end()));
-    logs.erase(first, logs.end());
-  }
-  publish(published_->end_offset() > image->end_offset() ? published_ : image, std::move(slice));
+  auto slice = take_slice(creation_->made->logs, *image);
+  if (!slice) return finish_creation(image, *std::move(creation_->made));
+  publish(published_->end_offset() > image->end_offset() ? published_ : image, *std::move(slice));
 }
 
 /// Where there was no space the image goes out nevertheless: its partitions here are offline.

@@ -42,9 +42,11 @@ struct WriterLog {
   // For the next round:
   JournalRecord pending;
   std::uint64_t pending_bytes = 0;
-  bool new_files = false;          // whose names are not durable yet
-  bool flushing = false;           // the next round syncs all segments that need it
-  bool has_memory_writes = false;  // or a truncated failed write, since the last flush
+  bool new_files = false;  // whose names are not durable yet
+  bool flushing = false;   // the next round syncs all segments that need it
+  /// Only a flush makes these changes durable: appends with memory durability, and the truncation
+  /// of a failed write.
+  bool has_memory_writes = false;
   LogRef ref;
   std::vector<Offset> dirty;  // segments with bytes that a round has to make durable
   std::vector<DeleteSegmentsOp> deletions;
