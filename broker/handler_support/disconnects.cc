@@ -17,10 +17,14 @@ bool have_doubted_nodes_stopped(const MetadataView& metadata) {
 
 }  // namespace
 
+bool awaits_renewal(const MetadataView& metadata) {
+  const bool is_demoted = !metadata.disk().reason.empty();
+  return metadata.lease().awaits_renewal && !is_demoted;
+}
+
 bool may_reach_new_leader(HandlerContext& context, const Call& call) {
   const MetadataView& metadata = context.metadata();
-  const bool is_demoted = !metadata.disk().reason.empty();
-  if (metadata.lease().awaits_renewal && !is_demoted) return false;
+  if (awaits_renewal(metadata)) return false;
   if (!have_doubted_nodes_stopped(metadata)) return true;
   const MonotonicTime now = context.now().mono;
   auto& [first, last] = context.clients().spared_disconnects(call.id.connection);

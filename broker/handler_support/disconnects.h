@@ -11,6 +11,9 @@ namespace millrace::broker {
 /// is closed in the end, because a firewall that resets connections looks like a stopped process.
 inline constexpr Duration kStoppedNodesDisconnectTime = std::chrono::minutes(1);
 
+/// Whether the node has just lost its lease, and may serve again in a moment.
+[[nodiscard]] bool awaits_renewal(const MetadataView& metadata);
+
 /// Whether closing the connection may get its client to a new leader. If not, the handler responds,
 /// with a retriable error where it cannot serve the request.
 [[nodiscard]] bool may_reach_new_leader(HandlerContext& context, const Call& call);

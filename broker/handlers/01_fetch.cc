@@ -28,6 +28,7 @@ constexpr std::int8_t kReadCommitted = 1;
 /// With several owners none of them sees the whole growth. Each tells of its own at this part of an
 /// even share, so that at most that part of min.bytes is overlooked.
 constexpr std::uint64_t kGrowthParts = 4;
+constexpr Duration kLeasePollInterval = std::chrono::milliseconds(100);
 
 /// What counts towards min.bytes. A consumer that ignores an empty batch fetches the same offset
 /// again, and would never pause if that ended the wait.
@@ -39,22 +40,24 @@ std::size_t bytes_with_records(const PartitionFetchResult& part) {
 /// the fetch.
 class DelayedFetchResponse final : public PendingRequest {
  public:
-  DelayedFetchResponse(const Call& call, const FetchResponse& response)
+  DelayedFetchResponse(const Call& call, const FetchResponse& response, bool closes_connection)
       : PendingRequest(call),
-        frame_(kafka::encode_response(call.correlation_id, call.version, response)) {}
+        frame_(kafka::encode_response(call.correlation_id, call.version, response)),
+        closes_connection_(closes_connection) {}
 
   bool on_deadline(HandlerContext& context) override {
-    context.send_frame(call_, std::move(frame_), false);
+    context.send_frame(call_, std::move(frame_), closes_connection_);
     return true;
   }
 
  private:
   Result<BytesChain> frame_;
+  const bool closes_connection_;
 };
 
 /// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
 /// (back to kReading) or the deadline comes (answered, after one more reading where something may
-/// have been overlooked).
+/// have been overlooked). In kAwaitingLease it reads again after a pause.
 class PendingFetch final : public PendingRequest {
  public:
   PendingFetch(Call call, Token token, const FetchRequest& request, FetchScope scope,
@@ -132,6 +135,12 @@ class PendingFetch final : public PendingRequest {
     if (!withheld_ && !is_above_quota_ && (withheld_ = withheld_slot())) return read(context);
     cut_to_limit();
     withheld_.reset();
+    if (context.now().mono < deadline_ && lacks_only_lease(context.metadata())) {
+      state_ = State::kAwaitingLease;
+      context.pending().set_deadline(token_,
+                                     std::min(deadline_, context.now().mono + kLeasePollInterval));
+      return false;
+    }
     const bool is_due = is_enough() || context.now().mono >= deadline_;
     if (!is_due && watch(context)) return false;
     reply(context, /*is_early=*/!is_due);
@@ -146,6 +155,10 @@ class PendingFetch final : public PendingRequest {
 
   bool on_deadline(HandlerContext& context) override {
     if (state_ == State::kReading) return false;  // the answers will find that time is up
+    if (state_ == State::kAwaitingLease) {
+      context.pending().set_deadline(token_, std::max(deadline_, context.now().mono));
+      return read(context);
+    }
     stop_watching(context);
     // Less than min.bytes may have come, and watch() has dropped an empty batch.
     if (bytes_min_ > 1 ||
@@ -182,7 +195,22 @@ class PendingFetch final : public PendingRequest {
   }
 
  private:
-  enum class State { kReading, kWaiting };
+  enum class State { kReading, kWaiting, kAwaitingLease };
+
+  /// Whether the response would have no records, and an error that a renewal of the lease may end.
+  /// Consumers back off longer after each error, and would be late for a new leader.
+  [[nodiscard]] bool lacks_only_lease(const MetadataView& metadata) const {
+    if (!awaits_renewal(metadata)) return false;
+    bool lacks_lease = false;
+    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
+      const PartitionFetchResult& part = responses_[slot];
+      if (!part.records.empty()) return false;
+      lacks_lease =
+          lacks_lease || (part.error && has_to_ask_elsewhere(metadata, scope_.slots[slot].id,
+                                                             to_kafka(part.error->code)));
+    }
+    return lacks_lease;
+  }
 
   /// Our own limit is for those who take any answer: who asks for many bytes could wait for ever.
   [[nodiscard]] std::size_t answer_bytes_max() const {
@@ -339,6 +367,7 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
   const bool has_records = std::any_of(responses_.begin(), responses_.end(),
                                        [](const auto& part) { return !part.records.empty(); });
   std::size_t record_bytes = 0;
+  bool closes_connection = false;
   for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
     const FetchSlot& one = scope_.slots[slot];
     FetchResponse::PartitionData data = answer_of(slot);
@@ -346,7 +375,9 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
     note_charged_records(call_, *data.records);
     count(context, one, data);
     if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code)) {
-      if (may_reach_new_leader(context, call_)) return context.close(call_, kAskElsewhere);
+      // The error is sent too: franz-go refreshes its metadata at once after an error, but only
+      // every 5 s after a disconnect.
+      closes_connection = may_reach_new_leader(context, call_);
       is_early = true;  // the consumer would fetch again at once
     }
     if (consumer_.needs_disconnect &&
@@ -371,7 +402,7 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
   charge_fetched_bytes(context, call_, record_bytes);
   if (!is_early || has_records) return context.reply(call_, response);
   context.pending().add(context.pending().next_token(),
-                        std::make_unique<DelayedFetchResponse>(call_, response),
+                        std::make_unique<DelayedFetchResponse>(call_, response, closes_connection),
                         std::min(deadline_, context.now().mono + kUnwatchedFetchDelay));
 }
 

@@ -20,6 +20,12 @@ void PendingRequests::remove(Token token) {
   requests_.erase(found);
 }
 
+void PendingRequests::set_deadline(Token token, MonotonicTime deadline) {
+  if (const auto old = std::exchange(requests_.at(token).deadline, deadline))
+    deadlines_.erase({*old, token});
+  deadlines_.emplace(deadline, token);
+}
+
 void PendingRequests::on_response(Token token, AnyResponse response) {
   const auto found = requests_.find(token);
   if (found == requests_.end()) return;

@@ -24,6 +24,8 @@ class PendingRequests {
   Token next_token() { return ++last_token_; }
   void add(Token token, std::unique_ptr<PendingRequest> request,
            std::optional<MonotonicTime> deadline = std::nullopt);
+  /// Replaces the deadline of a pending request.
+  void set_deadline(Token token, MonotonicTime deadline);
   /// Subscribes the request to metadata: its on_metadata() is called for every new image.
   void await_metadata(Token token) { awaiting_metadata_.insert(token); }
 

@@ -56,6 +56,7 @@ void ClientConnection::answer(std::uint64_t sequence, const broker::Reply& reply
     return break_off();
   }
   waiting.mapped()(SharedBytes::own(reply.frame.flatten()));
+  if (reply.is_last) break_off();
 }
 
 void ClientConnection::on_reset() {

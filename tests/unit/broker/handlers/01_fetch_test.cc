@@ -206,6 +206,42 @@ TEST_CASE("fetch: one that waits hears that its topic is gone, or its client") {
   }
 }
 
+TEST_CASE("fetch: a leader without the lease waits for a renewal within the fetch's max wait") {
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  add_replicas(broker, NodeId(1));
+  broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
+  const RequestId request = start_waiting(broker, {{.id = id}}, {5000, 1});
+  const auto error_of = [&](RequestId sent) {
+    return broker.response_to<FetchResponse>(sent, kVersion)
+        .responses.at(0)
+        .partitions.at(0)
+        .error_code;
+  };
+  broker.pass(milliseconds(1000));
+  REQUIRE_FALSE(broker.take_reply(request));
+  SECTION("after a renewal it waits for records") {
+    broker.shard(0).on_message(broker.now(), {Lease{}});
+    broker.pass(milliseconds(3900));
+    REQUIRE_FALSE(broker.take_reply(request));
+    broker.pass(milliseconds(200));
+    REQUIRE(error_of(request) == KafkaError::kNone);
+  }
+  SECTION("a short max wait ends with an error") {
+    FetchRequest hasty = fetch_request({{.id = id}}, kVersion);
+    hasty.max_wait_ms = 300;
+    const RequestId sent = broker.send(broker.connect(), kVersion, hasty);
+    broker.pass(milliseconds(400));
+    REQUIRE(error_of(sent) == KafkaError::kNotLeaderOrFollower);
+  }
+  SECTION("without a renewal it responds, and then closes the connection") {
+    broker.pass(milliseconds(1400));
+    const Reply reply = broker.take_reply(request).value();
+    REQUIRE(reply.kind == Reply::Kind::kSend);
+    REQUIRE(reply.is_last);
+  }
+}
+
 TEST_CASE("fetch: when too many wait, one more is answered at once with what there is") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
