@@ -189,7 +189,7 @@ void BrokerLife::start_publishing(MetadataHost::PublishExits exits, DiskMonitor:
   around_.loop.post([&] {
     around_.metadata.start_publishing(std::move(exits));
     disk.cpu_delay = [this, of_shards = std::move(disk.cpu_delay)] {
-      return std::max(of_shards(), starvation_.delay(around_.clock.now()));
+      return of_shards().with(starvation_.delay(around_.clock.now()));
     };
     disk_.emplace(std::move(disk), times_.heartbeat_interval);
     done.set_value();

@@ -314,10 +314,10 @@ DiskMonitor::Context ClientService::disk_monitor_context() {
 }
 
 /// Of the loop that waits longest. Any thread.
-Duration ClientService::cpu_delay() const {
-  Duration delay(0);
+CpuDelay ClientService::cpu_delay() const {
+  CpuDelay delay;
   for (const auto& each : shards_)
-    delay = std::max(delay, each->starvation().delay(around_.clock.now()));
+    delay = delay.with(each->starvation().delay(around_.clock.now()));
   return delay;
 }
 

@@ -92,7 +92,7 @@ class ClientService {
   [[nodiscard]] std::unique_ptr<KafkaListener> make_listener() const;
   void publish(const controller::ImagePtr& image, Offset made_end, LogsByShard logs);
   [[nodiscard]] bool is_disk_full() const;
-  [[nodiscard]] Duration cpu_delay() const;
+  [[nodiscard]] CpuDelay cpu_delay() const;
   void apply_settings(const controller::MetadataImage& image);
   void deliver(std::vector<storage::WriterEvent> events);
   template <class Message>

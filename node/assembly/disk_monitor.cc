@@ -27,7 +27,8 @@ std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   const bool hang_has_changed = hung_.observe(context_.operations.oldest(), now);
   publish_latency();
   // Without CPU the syncs look slow too.
-  const auto cpu_delay = std::chrono::ceil<std::chrono::microseconds>(context_.cpu_delay());
+  const CpuDelay cpu = context_.cpu_delay();
+  const auto cpu_delay = std::chrono::ceil<std::chrono::microseconds>(cpu.starved);
   is_cpu_late_ = cpu_delay.count() > 0 && !hung_.is_hung();
   // The times of the other nodes arrive capped, so this node's is capped before the comparison.
   const auto own_time =
@@ -41,7 +42,8 @@ std::chrono::microseconds DiskMonitor::tick(bool compares_with_peers) {
   if (!compares_with_peers) return std::chrono::microseconds(0);
   // The other nodes see a slow probe at once, so that none of them is demoted for a stall that all
   // disks share. This node is demoted only by a probe that hangs.
-  return std::max(own_time, capped_sync_time(probe_.tick(context_.round_count())));
+  return std::max({own_time, capped_sync_time(probe_.tick(context_.round_count())),
+                   capped_sync_time(std::chrono::ceil<std::chrono::microseconds>(cpu.reported))});
 }
 
 void DiskMonitor::publish_latency() {

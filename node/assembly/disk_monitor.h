@@ -10,6 +10,7 @@
 #include "node/disk/disk_operations.h"
 #include "node/disk/disk_probe.h"
 #include "node/disk/hung_disk.h"
+#include "node/loops/starvation_meter.h"
 #include "node/metadata/slow_disk.h"
 
 namespace millrace::node {
@@ -39,7 +40,7 @@ class DiskMonitor {
     std::function<void(const broker::DiskSlowness&)> on_change;
     std::function<Duration()> slowest_round_time = [] { return Duration(0); };  // see SyncMeter
     std::function<void(const broker::DiskLatency&)> on_latency = [](const broker::DiskLatency&) {};
-    std::function<Duration()> cpu_delay = [] { return Duration(0); };  // see StarvationMeter
+    std::function<CpuDelay()> cpu_delay = [] { return CpuDelay(); };
   };
 
   DiskMonitor(Context context, Duration heartbeat_interval);

@@ -15,9 +15,12 @@ void StarvationMeter::on_tick(MonotonicTime now, Duration cpu_time) {
   while (!window_.empty() && now - window_.front().end >= kWindow) window_.pop_front();
 }
 
-Duration StarvationMeter::delay(MonotonicTime now) const {
+CpuDelay StarvationMeter::delay(MonotonicTime now) const {
   const MutexLock lock(mutex_);
-  return std::max(delay_in_a_row(now), delay_in_window());
+  const bool has_recovered = window_.empty() || *last_tick_ - window_.back().end >= kRecoveryTime;
+  const Duration starved =
+      std::max(delay_in_a_row(now), has_recovered ? Duration(0) : delay_in_window(kLostTimeMin));
+  return {starved, std::max(starved, delay_in_window(kLostTimeMin / 3))};
 }
 
 Duration StarvationMeter::delay_in_a_row(MonotonicTime now) const {
@@ -26,14 +29,14 @@ Duration StarvationMeter::delay_in_a_row(MonotonicTime now) const {
   return delay < kLongGap ? Duration(0) : delay;
 }
 
-Duration StarvationMeter::delay_in_window() const {
+Duration StarvationMeter::delay_in_window(Duration lost_time_min) const {
   Duration sum(0);
   Duration longest(0);
   for (const Gap& gap : window_) {
     sum += gap.length;
     longest = std::max(longest, gap.length);
   }
-  return sum - longest < kLostTimeMin ? Duration(0) : (sum - longest) / (std::ssize(window_) - 1);
+  return sum - longest < lost_time_min ? Duration(0) : (sum - longest) / (std::ssize(window_) - 1);
 }
 
 }  // namespace millrace::node

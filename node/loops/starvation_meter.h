@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <deque>
 #include <optional>
@@ -8,6 +9,19 @@
 #include "node/loops/mutex.h"
 
 namespace millrace::node {
+
+/// The typical time for which a loop waits for the CPU.
+struct CpuDelay {
+  Duration starved{0};  // 0 unless the loop is starved
+  /// For the other nodes; also set if the loop is nearly starved. Otherwise one of several nodes on
+  /// a busy machine would seem far slower than the rest.
+  Duration reported{0};
+
+  /// The delay of a node that has both loops.
+  [[nodiscard]] CpuDelay with(const CpuDelay& other) const {
+    return {std::max(starved, other.starved), std::max(reported, other.reported)};
+  }
+};
 
 /// Measures how long a loop that ticks about every 50 ms has to wait for the CPU. A loop that is
 /// late because of its own work is not starved, and neither is one that was paused once.
@@ -24,11 +38,12 @@ class StarvationMeter {
   /// ... or if the gaps of the last kWindow, without the longest one, add up to kLostTimeMin.
   static constexpr Duration kWindow = std::chrono::seconds(4);
   static constexpr Duration kLostTimeMin = std::chrono::milliseconds(1'500);
+  /// The loop has recovered after this time without a gap.
+  static constexpr Duration kRecoveryTime = std::chrono::milliseconds(700);
 
   /// `cpu_time`: what the thread has used since it began.
   void on_tick(MonotonicTime now, Duration cpu_time);
-  /// The typical length of the gaps, or 0 if the loop is not starved.
-  [[nodiscard]] Duration delay(MonotonicTime now) const;
+  [[nodiscard]] CpuDelay delay(MonotonicTime now) const;
 
  private:
   struct Gap {
@@ -38,7 +53,8 @@ class StarvationMeter {
 
   [[nodiscard]] Duration delay_in_a_row(MonotonicTime now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  [[nodiscard]] Duration delay_in_window() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] Duration delay_in_window(Duration lost_time_min) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable Mutex mutex_;
   std::optional<MonotonicTime> last_tick_ ABSL_GUARDED_BY(mutex_);

@@ -22,6 +22,11 @@ TEST_CASE("starvation meter: only repeated waits for the CPU count") {
           {"late now and then", {200, 50, 200, 100, 400, 50}, 1, 10, 0},
           {"mostly late", {300, 50, 300, 100, 600, 300, 50, 300, 100, 300, 50}, 1, 10, 300},
           {"recovered", {900, 900, 50}, 5, 10, 0},
+          {"paused twice, and recovered",
+           {1600, 100, 1600, 100, 100, 100, 100, 100, 100, 100},
+           1,
+           10,
+           0},
       }));
   INFO(what);
   StarvationMeter meter;
@@ -29,7 +34,16 @@ TEST_CASE("starvation meter: only repeated waits for the CPU count") {
   Duration cpu(0);
   meter.on_tick(now, cpu);
   for (const int gap : gaps) meter.on_tick(now += milliseconds(gap), cpu += milliseconds(cpu_ms));
-  REQUIRE(meter.delay(now + milliseconds(running_ms)) == milliseconds(expected_ms));
+  REQUIRE(meter.delay(now + milliseconds(running_ms)).starved == milliseconds(expected_ms));
+}
+
+TEST_CASE("starvation meter: a loop that is nearly starved reports its delay to the other nodes") {
+  constexpr std::chrono::milliseconds kGap(200);
+  StarvationMeter meter;
+  MonotonicTime now;
+  for (int i = 0; i <= 8; ++i) meter.on_tick(now += kGap, Duration(0));
+  REQUIRE(meter.delay(now).starved == Duration(0));
+  REQUIRE(meter.delay(now).reported == kGap);
 }
 
 }  // namespace
