@@ -88,8 +88,9 @@ struct Reply {
   /// Set when the client has authenticated: the connection's later requests come from this
   /// principal. Requests in flight keep their previous one.
   std::optional<std::string> principal;
-  /// The connection is closed when this reply and all earlier ones have reached the client. The
-  /// code that sets this flag has already reported the reason.
+  /// The connection is closed when this reply and all earlier ones have reached the client. With
+  /// a `reason`, that happens at once, and is logged. Without one the client has time to close
+  /// first, and the code that sets this flag has already reported the reason.
   bool is_last = false;
   std::size_t charged_bytes =
       0;  // of `frame`, that already count against ShardConfig::record_memory

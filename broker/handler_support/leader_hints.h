@@ -19,8 +19,8 @@ inline bool deserves_leader_hint(kafka::KafkaError error) {
 }
 
 /// Returns whether `error` means that this node lacks the lease or is stepping down, and so may not
-/// know the partition's new leader. The handler then closes the connection instead of sending the
-/// error, if may_reach_new_leader().
+/// know the partition's new leader. The handler then closes the connection, if
+/// may_reach_new_leader().
 inline bool has_to_ask_elsewhere(const MetadataView& metadata, const TopicPartitionId& id,
                                  kafka::KafkaError error) {
   const controller::Partition* const state = metadata.image().partition(id);

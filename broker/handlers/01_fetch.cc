@@ -46,7 +46,14 @@ class DelayedFetchResponse final : public PendingRequest {
         closes_connection_(closes_connection) {}
 
   bool on_deadline(HandlerContext& context) override {
-    context.send_frame(call_, std::move(frame_), closes_connection_);
+    // The error precedes the disconnect: franz-go refreshes its metadata at once after an error,
+    // but only every 5 s after a disconnect.
+    if (closes_connection_ && frame_) {
+      context.send_reply(call_,
+                         {.frame = std::move(*frame_), .reason = kAskElsewhere, .is_last = true});
+    } else {
+      context.send_frame(call_, std::move(frame_), false);
+    }
     return true;
   }
 
@@ -57,7 +64,7 @@ class DelayedFetchResponse final : public PendingRequest {
 
 /// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
 /// (back to kReading) or the deadline comes (answered, after one more reading where something may
-/// have been overlooked). In kAwaitingLease it reads again after a pause.
+/// have been overlooked). kAwaitingLease ends with another reading too.
 class PendingFetch final : public PendingRequest {
  public:
   PendingFetch(Call call, Token token, const FetchRequest& request, FetchScope scope,
@@ -135,12 +142,9 @@ class PendingFetch final : public PendingRequest {
     if (!withheld_ && !is_above_quota_ && (withheld_ = withheld_slot())) return read(context);
     cut_to_limit();
     withheld_.reset();
-    if (context.now().mono < deadline_ && lacks_only_lease(context.metadata())) {
-      state_ = State::kAwaitingLease;
-      context.pending().set_deadline(token_,
-                                     std::min(deadline_, context.now().mono + kLeasePollInterval));
-      return false;
-    }
+    if (context.now().mono < deadline_ && lacks_only_lease(context.metadata()) &&
+        try_begin_wait(context, State::kAwaitingLease))
+      return await_lease(context);
     const bool is_due = is_enough() || context.now().mono >= deadline_;
     if (!is_due && watch(context)) return false;
     reply(context, /*is_early=*/!is_due);
@@ -155,11 +159,14 @@ class PendingFetch final : public PendingRequest {
 
   bool on_deadline(HandlerContext& context) override {
     if (state_ == State::kReading) return false;  // the answers will find that time is up
-    if (state_ == State::kAwaitingLease) {
-      context.pending().set_deadline(token_, std::max(deadline_, context.now().mono));
+    const bool awaited_lease = state_ == State::kAwaitingLease;
+    if (awaited_lease && context.now().mono < deadline_ && awaits_renewal(context.metadata()))
+      return await_lease(context);
+    stop_watching(context);
+    if (awaited_lease) {
+      context.pending().set_deadline(token_, deadline_);
       return read(context);
     }
-    stop_watching(context);
     // Less than min.bytes may have come, and watch() has dropped an empty batch.
     if (bytes_min_ > 1 ||
         std::ranges::any_of(responses_, &PartitionFetchResult::has_only_empty_batch))
@@ -169,7 +176,7 @@ class PendingFetch final : public PendingRequest {
   }
 
   void on_abandoned(HandlerContext& context) override {
-    if (state_ == State::kWaiting) return stop_watching(context);
+    if (state_ != State::kReading) return stop_watching(context);
     std::set<ShardIndex> owners;
     for (const FetchSlot& slot : scope_.slots) {
       if (slot.refusal == KafkaError::kNone) owners.insert(context.owner_of(slot.id));
@@ -197,19 +204,18 @@ class PendingFetch final : public PendingRequest {
  private:
   enum class State { kReading, kWaiting, kAwaitingLease };
 
-  /// Whether the response would have no records, and an error that a renewal of the lease may end.
-  /// Consumers back off longer after each error, and would be late for a new leader.
+  /// Whether every partition has an error that a renewal of the lease may end. Consumers back off
+  /// longer after each error, and would be late for a new leader.
   [[nodiscard]] bool lacks_only_lease(const MetadataView& metadata) const {
-    if (!awaits_renewal(metadata)) return false;
-    bool lacks_lease = false;
-    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
-      const PartitionFetchResult& part = responses_[slot];
-      if (!part.records.empty()) return false;
-      lacks_lease =
-          lacks_lease || (part.error && has_to_ask_elsewhere(metadata, scope_.slots[slot].id,
-                                                             to_kafka(part.error->code)));
-    }
-    return lacks_lease;
+    return awaits_renewal(metadata) && std::ranges::all_of(responses_, [&](const auto& part) {
+             return part.error && has_to_ask_elsewhere(metadata, scope_.slots[part.slot].id,
+                                                       to_kafka(part.error->code));
+           });
+  }
+  bool await_lease(HandlerContext& context) {
+    context.pending().set_deadline(token_,
+                                   std::min(deadline_, context.now().mono + kLeasePollInterval));
+    return false;
   }
 
   /// Our own limit is for those who take any answer: who asks for many bytes could wait for ever.
@@ -259,14 +265,18 @@ class PendingFetch final : public PendingRequest {
       bytes += part.records.size();
     }
   }
-  bool watch(HandlerContext& context) {
+  bool try_begin_wait(HandlerContext& context, State state) {
     if (context.counters().pending_fetch >= kWaitingFetchesMax ||
         context.counters().waiting_fetch_partitions >= context.limits().waiting_fetch_partitions())
       return false;
     context.counters().waiting_fetch_partitions += responses_.size();
     ++context.counters().pending_fetch;
-    state_ = State::kWaiting;
+    state_ = state;
     set_charge({});  // it counts among the waiting partitions instead
+    return true;
+  }
+  bool watch(HandlerContext& context) {
+    if (!try_begin_wait(context, State::kWaiting)) return false;
     std::uint64_t bytes = 0;
     std::map<ShardIndex, WatchRequest> watches;
     for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
@@ -375,8 +385,6 @@ void PendingFetch::reply(HandlerContext& context, bool is_early) {
     note_charged_records(call_, *data.records);
     count(context, one, data);
     if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code)) {
-      // The error is sent too: franz-go refreshes its metadata at once after an error, but only
-      // every 5 s after a disconnect.
       closes_connection = may_reach_new_leader(context, call_);
       is_early = true;  // the consumer would fetch again at once
     }

@@ -342,8 +342,9 @@ void Connection::reply(std::uint64_t sequence, broker::Reply reply) {
   }
   if (reply.is_last) {
     stop_taking_requests();
-    farewell_ =
-        reply.kind == broker::Reply::Kind::kSend ? Farewell::kWaitForClient : Farewell::kClose;
+    const bool waits = reply.kind == broker::Reply::Kind::kSend && reply.reason.empty();
+    farewell_ = waits ? Farewell::kWaitForClient : Farewell::kClose;
+    close_reason_ = std::move(reply.reason);
   }
   replies_.fill(sequence, std::move(reply));
   timer_.on_reply(sequence, host_.now());
@@ -447,7 +448,8 @@ void Connection::close_if_drained() {
   if (farewell_ == Farewell::kStop) {
     close(CloseKind::kStop, "the node stops");
   } else if (farewell_ == Farewell::kClose) {
-    close(CloseKind::kPeer, "refused");
+    close_reason_.empty() ? close(CloseKind::kPeer, "refused")
+                          : close(CloseKind::kError, close_reason_);
   } else if (farewell_ == Farewell::kWaitForClient) {
     farewell_ = Farewell::kWaiting;
     last_activity_ = host_.now();

@@ -157,11 +157,12 @@ class Connection final : private ByteStream::Events {
   /// What follows the last reply of a connection that drains.
   enum class Farewell {
     kStop,           // the node stops
-    kClose,          // the client was refused, and has nothing to read
-    kWaitForClient,  // ... and has to read why
+    kClose,          // the client was refused without a response, or is to connect elsewhere
+    kWaitForClient,  // the client was refused, and has to read why
     kWaiting,        // the last reply is written
   };
   Farewell farewell_ = Farewell::kStop;
+  std::string close_reason_;  // see Reply::is_last
   bool closed_ = false;
 };
 

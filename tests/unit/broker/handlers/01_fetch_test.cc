@@ -210,6 +210,10 @@ TEST_CASE("fetch: a leader without the lease waits for a renewal within the fetc
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
   add_replicas(broker, NodeId(1));
+  controller::Partition state = broker.topic("t").partitions[0];
+  state.min_isr = 2;  // so that the silent follower stays in the ISR
+  state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
+  broker.commit({controller::PartitionRecord{{id, PartitionIndex(0)}, state}});
   broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
   const RequestId request = start_waiting(broker, {{.id = id}}, {5000, 1});
   const auto error_of = [&](RequestId sent) {
@@ -239,6 +243,12 @@ TEST_CASE("fetch: a leader without the lease waits for a renewal within the fetc
     const Reply reply = broker.take_reply(request).value();
     REQUIRE(reply.kind == Reply::Kind::kSend);
     REQUIRE(reply.is_last);
+    REQUIRE_FALSE(reply.reason.empty());
+  }
+  SECTION("it counts as waiting until its client leaves") {
+    REQUIRE(broker.shard(0).counters().pending_fetch == 1);
+    broker.disconnect(request.connection);
+    REQUIRE(broker.shard(0).counters().pending_fetch == 0);
   }
 }
 

@@ -292,6 +292,22 @@ TEST_CASE("a client that does not log in is closed after a while, whatever it se
   REQUIRE_FALSE(ready.node_closed);
 }
 
+TEST_CASE("a last reply with a reason closes the connection at once, and counts as an error") {
+  FakePeer peer;
+  Bench bench({.farewell_timeout = 1s});
+  bench.connect(1, peer, false);
+  peer.to_node = request(kProduce);
+  bench.settle({&peer});
+  bench.set.reply(bench.handler.requests.front().first,
+                  {.frame = BytesChain(SharedBytes::copy_of(as_bytes("no"))),
+                   .reason = "cut off",
+                   .is_last = true});
+  bench.settle({&peer});
+  REQUIRE(peer.from_node.substr(4) == "no");
+  REQUIRE(peer.node_closed);
+  REQUIRE(bench.set.error_count() == 1);
+}
+
 TEST_CASE("after a last reply the client has its time to read it and to close") {
   FakePeer polite;
   FakePeer stubborn;
