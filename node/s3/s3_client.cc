@@ -93,6 +93,10 @@ void S3Client::start_attempt(S3Schedule::Id id, MonotonicTime now) {
       encode_s3_request(options_.location, pending.request, *credentials, clock_.wall_now());
   http.ca_file = options_.ca_file;
   http.stall_timeout = options_.stall_timeout;
+  // S3 sends nothing while it searches for the keys of a page.
+  if (pending.request.operation == storage::ObjectOperation::kList)
+    http.stall_timeout = std::max(
+        http.stall_timeout, std::chrono::ceil<std::chrono::seconds>(pending.request.timeout / 5));
   http.timeout = std::chrono::ceil<std::chrono::milliseconds>(pending.deadline - now);
   transfers_.start(id, std::move(http));
 }

@@ -23,15 +23,8 @@ bool is_host_name_part(std::string_view name) {
 }
 
 Status set_endpoint(S3Location& location, const std::string& endpoint) {
-  location.bucket_path = "/" + location.bucket;
-  if (endpoint.empty()) {
-    location.host = aws::service_host("s3", location.region);
-    // AWS's certificate does not cover the host name of a bucket with a dot.
-    if (location.bucket.find('.') != std::string::npos) return {};
-    location.host = location.bucket + "." + location.host;
-    location.bucket_path.clear();
-    return {};
-  }
+  location.host = aws::service_host("s3", location.region);
+  if (endpoint.empty()) return {};
   const auto url = web::parse_url(endpoint);
   // The message omits the endpoint, which may have a password.
   if (!url || url->scheme == web::UrlScheme::kFile || url->path != "/" ||
@@ -44,10 +37,42 @@ Status set_endpoint(S3Location& location, const std::string& endpoint) {
   return {};
 }
 
+Status set_addressing(S3Location& location, bool has_endpoint) {
+  const std::string& addressing = location.options.addressing;
+  // AWS's certificate does not cover the host name of a bucket with a dot.
+  const bool is_virtual = addressing == "auto"
+                              ? !has_endpoint && location.bucket.find('.') == std::string::npos
+                              : addressing == "virtual";
+  if (!is_virtual) {
+    location.bucket_path = "/" + location.bucket;
+    return {};
+  }
+  if (location.host.starts_with('[') ||
+      location.host.find_first_not_of("0123456789.:") == std::string::npos)
+    return fail(ErrorCode::kInvalidConfig,
+                "virtual-host addressing needs an S3 endpoint with a host name, not an address");
+  if (location.host.starts_with(location.bucket + ".") && has_endpoint &&
+      location.host.find(".s3") == location.bucket.size())
+    return fail(
+        ErrorCode::kInvalidConfig,
+        "virtual-host addressing adds the bucket to the host name; remove it from the S3 endpoint");
+  location.host = location.bucket + "." + location.host;
+  return {};
+}
+
+Status check_encryption(const S3Options& options) {
+  if (!options.kms_key_id.empty() && !options.encryption.starts_with("aws:kms"))
+    return fail(ErrorCode::kInvalidConfig, "a KMS key needs millrace.s3.encryption=aws:kms");
+  if (!std::ranges::all_of(options.kms_key_id, absl::ascii_isgraph))
+    return fail(ErrorCode::kInvalidConfig,
+                "the KMS key is named by its id, alias or ARN, without spaces");
+  return {};
+}
+
 }  // namespace
 
 Result<S3Location> S3Location::parse(const std::string& url, const std::string& region,
-                                     const std::string& endpoint) {
+                                     const std::string& endpoint, const S3Options& options) {
   const auto invalid_url = [&](std::string_view why) {
     // People write s3://KEY:SECRET@BUCKET.
     const std::size_t at = url.rfind('@');
@@ -69,7 +94,10 @@ Result<S3Location> S3Location::parse(const std::string& url, const std::string& 
     return fail(
         ErrorCode::kInvalidConfig,
         fmt::format("the S3 region is '{}'; name the bucket's region, such as eu-west-1", region));
+  location.options = options;
+  RETURN_IF_ERROR(check_encryption(options));
   RETURN_IF_ERROR(set_endpoint(location, endpoint));
+  RETURN_IF_ERROR(set_addressing(location, !endpoint.empty()));
   return location;
 }
 

@@ -6,6 +6,13 @@
 
 namespace millrace::node {
 
+/// The values of millrace.s3.addressing, .encryption and .kms.key.id.
+struct S3Options {
+  std::string addressing = "auto";
+  std::string encryption{};  // empty: the bucket's default
+  std::string kms_key_id{};
+};
+
 /// A prefix in a bucket, and where its requests go.
 struct S3Location {
   std::string bucket;
@@ -14,11 +21,12 @@ struct S3Location {
   bool has_tls = true;
   std::string host{};         // with the port, unless that is the default
   std::string bucket_path{};  // "/BUCKET"; empty if the host names the bucket
+  S3Options options{};
 
   /// `url` is s3://BUCKET or s3://BUCKET/PREFIX. `endpoint` is empty for AWS; another server needs
   /// no region. Errors: kInvalidConfig.
   static Result<S3Location> parse(const std::string& url, const std::string& region,
-                                  const std::string& endpoint);
+                                  const std::string& endpoint, const S3Options& options = {});
 
   /// Errors: kInvalidArgument if the key is too long for S3, or has a part that servers and proxies
   /// would rewrite.

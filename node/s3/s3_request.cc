@@ -40,6 +40,10 @@ aws::RequestToSign unsigned_request(const S3Location& location,
     case storage::ObjectOperation::kPut:
       http.method = "PUT";
       http.headers["x-amz-checksum-crc32c"] = checksum_header(request.body);
+      if (!location.options.encryption.empty())
+        http.headers["x-amz-server-side-encryption"] = location.options.encryption;
+      if (!location.options.kms_key_id.empty())
+        http.headers["x-amz-server-side-encryption-aws-kms-key-id"] = location.options.kms_key_id;
       break;
     case storage::ObjectOperation::kGet:
       if (request.position) http.headers["range"] = "bytes=" + byte_range_of(request);

@@ -62,6 +62,13 @@ S3Failure failure_of(const S3Location& location, storage::ObjectOperation operat
                                                        error.region, location.region));
   if (error.code.starts_with("KMS."))
     return with(ErrorCode::kPermission, "check the bucket's KMS key and its policy");
+  if (error.status == 403 && error.message.find("kms:") != std::string::npos)
+    return with(ErrorCode::kPermission,
+                "allow kms:GenerateDataKey and kms:Decrypt on the bucket's KMS key");
+  if (error.status == 403 && operation == storage::ObjectOperation::kPut)
+    return with(ErrorCode::kPermission,
+                "allow s3:PutObject; if a policy requires encryption headers, set "
+                "millrace.s3.encryption and millrace.s3.kms.key.id to match it");
   if (error.status == 403) {
     return with(
         ErrorCode::kPermission,
@@ -109,8 +116,11 @@ S3Outcome decode_listing(const S3Location& location, const storage::ObjectReques
         !absl::SimpleAtoi(entry.child_value("Size"), &bytes))
       return malformed_response(fmt::format(
           "the listed key '{}' is outside the prefix or has no size", web::printable(key)));
+    const std::string_view storage_class = entry.child_value("StorageClass");
+    const bool is_archived = storage_class == "GLACIER" || storage_class == "DEEP_ARCHIVE";
     // AWS's console creates an object for the folder itself.
-    if (key != location.prefix) page.objects.push_back({key.substr(location.prefix.size()), bytes});
+    if (key != location.prefix)
+      page.objects.push_back({key.substr(location.prefix.size()), bytes, is_archived});
   }
   return page;
 }

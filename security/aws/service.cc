@@ -9,8 +9,10 @@
 namespace millrace::aws {
 
 std::string service_host(std::string_view service, std::string_view region) {
-  return fmt::format("{}.{}.amazonaws.com{}", service, region,
-                     region.starts_with("cn-") ? ".cn" : "");
+  const char* domain = "amazonaws.com";
+  if (region.starts_with("cn-")) domain = "amazonaws.com.cn";
+  if (region.starts_with("eusc-")) domain = "amazonaws.eu";
+  return fmt::format("{}.{}.{}", service, region, domain);
 }
 
 ServiceError ServiceError::from(const web::UrlResponse& response) {

@@ -29,6 +29,7 @@ struct ObjectRequest {
 struct ListedObject {
   std::string name;
   std::uint64_t bytes = 0;
+  bool is_archived = false;  // its storage class does not allow a GET
 };
 
 struct ObjectResponse {

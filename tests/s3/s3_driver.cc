@@ -60,7 +60,8 @@ void print_result(const json& line, const Result<storage::ObjectResponse>& resul
     if (line.at("operation") == "get" && line.contains("file"))
       std::ofstream(line.at("file").get<std::string>(), std::ios::binary)
           << as_text(result->body.view());
-    for (const auto& [name, bytes] : result->objects) output["objects"].push_back({name, bytes});
+    for (const auto& [name, bytes, is_archived] : result->objects)
+      output["objects"].push_back({name, bytes});
     output["next_page_token"] = result->next_page_token;
   } else {
     output["error"] = to_string(result.error());

@@ -16,7 +16,8 @@ const std::string kListing =
     "<ListBucketResult><IsTruncated>true</IsTruncated>"
     "<NextContinuationToken>new</NextContinuationToken>"
     "<Contents><Key>p/</Key><Size>0</Size></Contents>"
-    "<Contents><Key>p/a+b&amp;</Key><Size>7</Size></Contents></ListBucketResult>";
+    "<Contents><Key>p/a+b&amp;</Key><Size>7</Size><StorageClass>GLACIER</StorageClass></Contents></"
+    "ListBucketResult>";
 
 }  // namespace
 
@@ -26,6 +27,7 @@ TEST_CASE("s3 response: a server that ignores encoding-type lists plain keys") {
   REQUIRE(page.objects.size() == 1);
   REQUIRE(page.objects[0].name == "a+b&");
   REQUIRE(page.objects[0].bytes == 7);
+  REQUIRE(page.objects[0].is_archived);
 }
 
 TEST_CASE("s3 response: no beginning of a listing passes for the whole") {
