@@ -13,6 +13,35 @@ constexpr double kBytesPerGet = 8 << 20;
 constexpr double kUploadIntervalSeconds = 300;
 /// A data object and a manifest.
 constexpr double kPutsPerUpload = 2;
+/// See docs/decisions/0050-quiet-partitions-share-objects.md.
+constexpr double kQuietUploadBytesMax = 2 << 20;
+constexpr double kMergeSeconds = 3 * 3600;
+constexpr double kMergedUploadsMax = 64;
+constexpr double kSharedObjectsPerIntervalMin = 24;  // two for each of twelve shards
+constexpr double kSweepSeconds = 6 * 3600;
+constexpr double kObjectsPerPage = 64;
+constexpr double kObjectsPerListing = 1000;
+constexpr double kGarbageSeconds = 4.5 * 86'400;
+
+/// The rates of the uploads of all partitions.
+struct UploadRates {
+  double puts = 0;
+  double gets = 0;
+  double objects = 0;  // data objects that stay until their records expire
+};
+
+UploadRates upload_rates(double bytes_per_second, double partitions, double interval) {
+  const double upload_bytes = bytes_per_second * interval / partitions;
+  const double uploads = partitions * std::ceil(upload_bytes / kDataObjectBytes) / interval;
+  // Each upload reads the previous manifest, unless that is still cached.
+  if (upload_bytes > kQuietUploadBytesMax) return {kPutsPerUpload * uploads, uploads, uploads};
+  const double merges = uploads / std::min({kMergeSeconds / interval, kMergedUploadsMax,
+                                            kDataObjectBytes / upload_bytes});
+  const double shared = std::max(std::min(partitions, kSharedObjectsPerIntervalMin) / interval,
+                                 bytes_per_second / kDataObjectBytes);
+  // A merge reads each upload again.
+  return {shared + kPutsPerUpload * merges, 2 * uploads + merges, merges};
+}
 
 }  // namespace
 
@@ -25,9 +54,14 @@ TierLoad tier_load(const Workload& load) {
                               ? std::min(load.local_retention_seconds, kUploadIntervalSeconds)
                               : kUploadIntervalSeconds;
   const double partitions = std::max(static_cast<double>(load.partitions), 1.0);
-  const double uploads_per_interval =
-      partitions * std::ceil(rate * interval / partitions / kDataObjectBytes);
-  tier.puts_per_second = kPutsPerUpload * uploads_per_interval / interval;
+  const UploadRates uploads = upload_rates(rate, partitions, interval);
+  // A sweep lists the store, and reads two manifests of each partition and, twice, all pages. A
+  // listing costs as much as a PUT.
+  const double objects = uploads.objects * load.retained_bytes / rate;
+  tier.puts_per_second = uploads.puts + (objects + uploads.puts * kGarbageSeconds) /
+                                            kObjectsPerListing / kSweepSeconds;
+  tier.gets_per_second =
+      uploads.gets + 2 * (2 * partitions + objects / kObjectsPerPage) / kSweepSeconds;
   // Like replication, the bucket applies zstd to the batches that are not compressed yet.
   tier.bucket_bytes =
       (load.retained_bytes + rate * kExpiredRecordDays * 86'400) / load.replication_compression;
@@ -42,8 +76,9 @@ TierLoad tier_load(const Workload& load) {
   if (load.partitions > 0)
     tier.rebuild_bytes = std::min(tier.rebuild_bytes, partitions * kDataObjectBytes);
   tier.remote_groups = load.cold_groups;
-  tier.gets_per_second =
-      tier.remote_groups * std::max(rate / kBytesPerGet, uploads_per_interval / interval);
+  // A reader gets the footer of each object, and then its blocks.
+  tier.gets_per_second +=
+      tier.remote_groups * (uploads.objects + std::max(rate / kBytesPerGet, uploads.objects));
   return tier;
 }
 

@@ -11,10 +11,10 @@ inline constexpr double kExpiredRecordDays = 11.5;
 /// docs/operations/capacity.md has the formulas.
 struct TierLoad {
   double local_bytes = 0;
-  double rebuild_bytes = 0;  // that new replicas copy from their leaders
-  double bucket_bytes = 0;   // after zstd, with expired records
-  double remote_groups = 0;  // consumer groups that may read from the bucket
-  double puts_per_second = 0;
+  double rebuild_bytes = 0;    // that new replicas copy from their leaders
+  double bucket_bytes = 0;     // after zstd, with expired records
+  double remote_groups = 0;    // consumer groups that may read from the bucket
+  double puts_per_second = 0;  // with listings, which have the same price
   double gets_per_second = 0;
 };
 

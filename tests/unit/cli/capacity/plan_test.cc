@@ -131,9 +131,9 @@ TEST_CASE("a tiered plan pays for the bucket and sends each byte once more") {
   REQUIRE(tiered["limits"][3]["formula"] == "234 x 3 / 4");
   const Json& cost = tiered["dollars_per_month"];
   REQUIRE(cost["s3_storage"] == 856);  // 4,023 GiB x 18.5 days / 2 x $0.023
-  REQUIRE(cost["s3_requests"] == 39);  // 448 x 2 PUTs in 5 minutes
+  REQUIRE(cost["s3_requests"] == 43);  // 448 x 2 PUTs and a GET in 5 minutes, and the sweeps
   REQUIRE(std::abs(cost["total"].get<int>() - untiered["dollars_per_month"]["total"].get<int>() -
-                   895) <= 1);
+                   899) <= 1);
   REQUIRE(plan_item(load + " --tiered --compression 4")["dollars_per_month"]["s3_storage"] == 428);
 }
 
@@ -147,7 +147,7 @@ TEST_CASE("local retention shrinks the volumes and the time to rebuild one") {
   REQUIRE(plan["s3_outage_seconds"].get<int>() / 3600 == 10);
   REQUIRE(plan["dollars_per_month"]["s3_storage"] == 856);
   const auto brief = test::run_cli(test::split_line("capacity plan --local-retention 1h " + load));
-  REQUIRE(brief.out.find("S3: storage $856, requests $39") != std::string::npos);
+  REQUIRE(brief.out.find("S3: storage $856, requests $43") != std::string::npos);
   REQUIRE(brief.err.find("the volumes are full after 28 min") != std::string::npos);
 }
 
