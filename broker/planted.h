@@ -105,6 +105,9 @@ enum class Bug {
   kOffsetsUploadedLast,   // a backup notes the high watermarks before it has the offsets
   kOpenedBeforeOffsets,   // clients can use a restored topic before its offsets are imported
   kLocalStartShown,       // clients get the local start as the log start offset
+  kSharedNotMerged,       // partitions keep their entries in shared objects
+  kOffsetBelowStart,      // a restored group keeps an offset below the log start offset
+  kRangeNotLoaded,        // the sweeper judges a folder without having loaded its needed objects
 };
 
 struct NamedBug {
@@ -208,6 +211,9 @@ inline constexpr std::array kTierBugs{
     NamedBug{Bug::kOffsetsUploadedLast, "offsets-uploaded-last"},
     NamedBug{Bug::kOpenedBeforeOffsets, "opened-before-offsets"},
     NamedBug{Bug::kLocalStartShown, "local-start-shown"},
+    NamedBug{Bug::kSharedNotMerged, "shared-not-merged"},
+    NamedBug{Bug::kOffsetBelowStart, "offset-below-start"},
+    NamedBug{Bug::kRangeNotLoaded, "range-not-loaded"},
 };
 inline constexpr std::array kLeaseBugs{
     NamedBug{Bug::kAnyNodeConfirms, "any-node-confirms"},

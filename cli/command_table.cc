@@ -47,6 +47,7 @@ const std::vector<Command>& all_commands() {
       backup_list_command(),
       backup_verify_command(),
       backup_restore_command(),
+      backup_reset_command(),
       tier_adopt_command(),
       cluster_info_command(),
       cluster_health_command(),

@@ -30,6 +30,7 @@ enum class Bug {
   kOldSealCounted,          // a partition that was sealed for an earlier promotion counts as sealed
   kRetryRunsAgain,          // a command with a known id takes effect a second time
   kRestoreNotPinned,        // the backup of a restored topic expires like any other
+  kRestoreChecksSettings,   // a restore checks the settings like those of a new topic
 };
 
 struct NamedBug {
@@ -59,7 +60,9 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kRetryRunsAgain, "retry-runs-again"},
 };
 
-inline constexpr std::array kBackupBugs{NamedBug{Bug::kRestoreNotPinned, "restore-not-pinned"}};
+inline constexpr std::array kBackupBugs{
+    NamedBug{Bug::kRestoreNotPinned, "restore-not-pinned"},
+    NamedBug{Bug::kRestoreChecksSettings, "restore-checks-settings"}};
 
 #ifdef MILLRACE_PLANTED_BUGS
 /// Set before the first controller is made, by the test program alone.

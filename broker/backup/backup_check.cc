@@ -4,7 +4,12 @@ namespace millrace::broker {
 
 BackupCheck::BackupCheck(JobIo& io, controller::ImagePtr image,
                          std::span<const controller::Topic* const> topics)
-    : io_(io), image_(std::move(image)) {
+    : io_(io),
+      image_(std::move(image)),
+      needed_(io, {[](const std::string& /*name*/) { return true; },
+                   [this](const TopicId& topic, const Error& error) {
+                     add_problem(topic, error.message);
+                   }}) {
   for (const controller::Topic* topic : topics) topics_.try_emplace(topic->id);
 }
 
@@ -20,59 +25,50 @@ void BackupCheck::run(bool reads_offsets, bool reads_records, JobIo::Done done) 
       next();
     });
   };
-  io_.for_each(lists.size(), step, [this, reads_records] { find_data_objects(reads_records); });
+  io_.for_each(lists.size(), step, [this, reads_records] { survey(reads_records); });
 }
 
 void BackupCheck::add_problem(const TopicId& topic, const std::string& problem) {
   if (topics_.at(topic).problem.empty()) topics_.at(topic).problem = problem;
 }
 
-void BackupCheck::walk(
-    const std::function<void(const TopicId&, const storage::TierEntry&)>& on_data_object,
-    bool reads_records, JobIo::Done done) {
+void BackupCheck::survey(bool reads_records) {
   for (const auto& [id, tier] : image_->tiers()) {
-    if (topics_.contains(id.topic_id)) walk_.add(id.topic_id, tier);
+    if (topics_.contains(id.topic_id)) needed_.add_tier(id, tier);
   }
-  const auto on_object = [on_data_object](const TopicId& topic, const storage::TierEntry& entry) {
-    if (entry.kind == storage::TierPart::kFooter) on_data_object(topic, entry);
+  const auto on_object = [this](const TopicId& topic, const storage::TierEntry& entry) {
+    if (entry.kind == storage::TierPart::kFooter) topics_.at(topic).bytes += entry.record_bytes;
   };
-  const auto on_error = [this](const TopicId& topic, const Error& error) {
-    add_problem(topic, error.message);
-  };
-  walk_.run({on_object, on_error, std::move(done), reads_records});
+  needed_.survey(reads_records, on_object, [this] { check_next_range(); });
 }
 
-void BackupCheck::find_data_objects(bool reads_records) {
-  const auto on_object = [this, reads_records](const TopicId& topic,
-                                               const storage::TierEntry& entry) {
-    topics_.at(topic).bytes += entry.record_bytes;
-    if (reads_records) return;
-    add_object(io_, *needed_, entry.name);
-    folders_.insert(entry.name.substr(0, entry.name.rfind('/') + 1));
-  };
-  walk(on_object, reads_records,
-       [this] { sort_objects(io_, needed_, [this] { list_folders(); }); });
-}
-
-void BackupCheck::list_folders() {
+void BackupCheck::list_folders(const std::vector<std::string>& folders, const JobIo::Done& done) {
   const auto on_page = [this](const JobIo::Listing& page, const JobIo::Done& next) {
-    for (const storage::ListedObject& object : page) needed_->mark_listed(object.name);
+    for (const storage::ListedObject& object : page) needed_.on_listed(object);
     next();
   };
-  const auto step = [this, on_page](std::size_t /*number*/, const JobIo::Done& next) {
-    io_.list(folders_.extract(folders_.begin()).value(), on_page, next);
+  const auto step = [this, folders, on_page](std::size_t i, const JobIo::Done& next) {
+    io_.list(folders[i], on_page, next);
   };
-  io_.for_each(folders_.size(), step,
-               [this] { needed_->missing_count() == 0 ? done_() : name_missing_objects(); });
+  io_.for_each(folders.size(), step, done);
 }
 
-void BackupCheck::name_missing_objects() {
-  const auto on_object = [this](const TopicId& topic, const storage::TierEntry& entry) {
-    if (needed_->is_missing(entry.name))
-      add_problem(topic,
-                  "object " + entry.name + " is missing; restore it from a copy of the bucket");
+void BackupCheck::check_next_range() {
+  if (!needed_.has_next_range()) return check_common_objects();
+  const auto on_listed = [this] {
+    if (needed_.count_unreadable_in_range() == 0) return check_next_range();
+    needed_.report_unreadable(/*are_common=*/false, [this] { check_next_range(); });
   };
-  walk(on_object, false, done_);
+  needed_.load_next_range(
+      [this, on_listed] { list_folders(needed_.folders_of_range(), on_listed); });
+}
+
+void BackupCheck::check_common_objects() {
+  const std::set<std::string> folders = needed_.common_folders();
+  list_folders({folders.begin(), folders.end()}, [this] {
+    needed_.count_unreadable_common() == 0 ? done_()
+                                           : needed_.report_unreadable(/*are_common=*/true, done_);
+  });
 }
 
 }  // namespace millrace::broker

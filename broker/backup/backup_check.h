@@ -3,7 +3,7 @@
 #include <map>
 #include <set>
 
-#include "broker/backup/tier_walk.h"
+#include "broker/backup/needed_objects.h"
 
 namespace millrace::broker {
 
@@ -18,7 +18,7 @@ class BackupCheck {
   BackupCheck(JobIo& io, controller::ImagePtr image,
               std::span<const controller::Topic* const> topics);
 
-  /// Without `reads_records`, data objects only have to exist.
+  /// Without `reads_records`, data objects only have to be listed, with their size and readable.
   void run(bool reads_offsets, bool reads_records, JobIo::Done done);
   [[nodiscard]] const TopicResult& result_of(const TopicId& topic) const {
     return topics_.at(topic);
@@ -26,11 +26,10 @@ class BackupCheck {
   [[nodiscard]] const std::vector<std::string>& offset_problems() const { return offset_problems_; }
 
  private:
-  void walk(const std::function<void(const TopicId&, const storage::TierEntry&)>& on_data_object,
-            bool reads_records, JobIo::Done done);
-  void find_data_objects(bool reads_records);
-  void list_folders();
-  void name_missing_objects();
+  void survey(bool reads_records);
+  void list_folders(const std::vector<std::string>& folders, const JobIo::Done& done);
+  void check_next_range();
+  void check_common_objects();
   void add_problem(const TopicId& topic, const std::string& problem);
 
   JobIo& io_;
@@ -38,9 +37,7 @@ class BackupCheck {
   JobIo::Done done_;
   std::map<TopicId, TopicResult> topics_;
   std::vector<std::string> offset_problems_;
-  TierWalk walk_{io_};
-  const std::shared_ptr<storage::ObjectSet> needed_ = std::make_shared<storage::ObjectSet>();
-  std::set<std::string> folders_;
+  NeededObjects needed_;
 };
 
 }  // namespace millrace::broker

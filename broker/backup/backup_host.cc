@@ -5,8 +5,8 @@
 #include "broker/backup/backup_listing.h"
 #include "broker/backup/backup_round.h"
 #include "broker/backup/restore_job.h"
+#include "broker/backup/store_jobs.h"
 #include "broker/backup/sweep.h"
-#include "broker/requests/error_map.h"
 #include "controller/metadata/backup_schedule.h"
 
 namespace millrace::broker {
@@ -15,37 +15,24 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// Further deletions wait, and then share one backup.
-constexpr std::size_t kDeletionBackupsMax = 4;
-
-class Adoption final : public BackupJob {
- public:
-  Adoption(TierContext& context, const Uuid& store) : BackupJob(context), store_(store) {}
-
-  void start() override {
-    io_.submit({controller::AlterBackups{controller::AlterBackups::Action::kAdoptStore, store_}},
-               [this](const auto& /*result*/) {
-                 io_.send({storage::ObjectOperation::kPut, storage::adoption_name(store_)},
-                          [this](const auto& /*response*/) { io_.finish(); });
-               });
-  }
-
- private:
-  const Uuid store_;
-};
-
 std::unique_ptr<BackupJob> make_backup_job(TierContext& context, BackupRequest message) {
   using enum kafka::BackupAction;
   const auto action = static_cast<kafka::BackupAction>(message.request.action);
   if (action == kList) return std::make_unique<BackupListing>(context, message.request.store);
+  if (action == kListStores && message.request.validate_only)
+    return std::make_unique<StoreTest>(context);
   if (action == kListStores) return std::make_unique<BackupListing>(context, std::nullopt);
   if (action == kAdoptStore)
-    return std::make_unique<Adoption>(context, Uuid::parse(message.request.store).value_or(Uuid()));
-  if (action != kBackUp) return std::make_unique<RestoreJob>(context, std::move(message.request));
+    return std::make_unique<StoreAdoption>(context,
+                                           Uuid::parse(message.request.store).value_or(Uuid()));
+  if (action == kResetStore)
+    return std::make_unique<StoreReset>(context, message.request.validate_only);
+  if (action != kBackUp)
+    return std::make_unique<RestoreJob>(context, std::move(message.request),
+                                        std::move(message.call));
   // The rest of the timeout is for the image.
-  const Duration wait = milliseconds(message.request.timeout_ms) * 3 / 4;
   return std::make_unique<BackupRound>(
-      context, BackupRound::Options{wait, false, std::move(message.deleted_topics)});
+      context, BackupRound::Options{milliseconds(message.request.timeout_ms) * 3 / 4});
 }
 
 bool has_unfinished_round(const controller::BackupCatalog& catalog) {
@@ -59,26 +46,23 @@ bool has_unfinished_round(const controller::BackupCatalog& catalog) {
 
 void BackupHost::on_message(BackupMessage&& message) {
   if (auto* const request = std::get_if<BackupRequest>(&message)) return start(std::move(*request));
+  if (const auto* const request = std::get_if<BackupBeforeDeletion>(&message))
+    return deletions_.add(*request);
+  if (const auto* const request = std::get_if<DeleteAfterBackup>(&message))
+    return deletions_.take_over(*request);
   const ReplyAddress& address = std::get<CancelBackupRequest>(message).reply_to;
   std::erase_if(requested_, [&](const RequestedJob& each) {
-    return each.reply_to.front().shard == address.shard &&
-           each.reply_to.front().token == address.token;
+    return each.reply_to.shard == address.shard && each.reply_to.token == address.token;
   });
 }
 
 void BackupHost::start(BackupRequest request) {
-  RequestedJob requested{nullptr,
-                         {request.reply_to},
-                         context_.now() + milliseconds(request.request.timeout_ms),
-                         !request.deleted_topics.empty()};
+  RequestedJob requested{nullptr, request.reply_to,
+                         context_.now() + milliseconds(request.request.timeout_ms)};
   if (!context_.shard.metadata.is_there())
     return reply(requested, fail(ErrorCode::kShuttingDown, "the node is starting; try again"));
   if (!context_.shard.config.tier)
-    return reply(requested,
-                 fail(ErrorCode::kInvalidConfig,
-                      "this node has no bucket; set remote.log.storage.system.enable=true and "
-                      "millrace.s3.url in every node's file"));
-  if (requested.precedes_deletion) return deletions_.push_back(std::move(request));
+    return reply(requested, fail(ErrorCode::kInvalidConfig, kNoBucket));
   if (requested_.size() >= kBackupJobsMax)
     return reply(requested,
                  fail(ErrorCode::kPolicyViolation,
@@ -88,42 +72,22 @@ void BackupHost::start(BackupRequest request) {
   requested_.emplace_back(std::move(requested)).job->start();
 }
 
-void BackupHost::maybe_start_deletion_backup() {
-  if (deletions_.empty() ||
-      std::cmp_greater_equal(std::ranges::count_if(requested_, &RequestedJob::precedes_deletion),
-                             kDeletionBackupsMax))
-    return;
-  BackupRequest merged{{}, deletions_.front().request};
-  RequestedJob requested{
-      nullptr, {}, context_.now() + milliseconds(merged.request.timeout_ms), true};
-  for (const BackupRequest& each : std::exchange(deletions_, {})) {
-    requested.reply_to.push_back(each.reply_to);
-    std::ranges::copy(each.deleted_topics, std::back_inserter(merged.deleted_topics));
-  }
-  requested.job = make_backup_job(context_, std::move(merged));
-  requested_.emplace_back(std::move(requested)).job->start();
-}
-
 void BackupHost::reply(const RequestedJob& requested, const Status& outcome) {
-  kafka::ManageBackupsResponse response =
-      requested.job && outcome ? requested.job->take_response() : kafka::ManageBackupsResponse();
-  response.error_code = outcome ? kafka::KafkaError::kNone : to_kafka(outcome.error().code);
-  response.error_message = outcome ? std::nullopt : std::optional(outcome.error().message);
-  if (requested.precedes_deletion && (!outcome || !response.gaps.empty()))
-    context_.io.report(
-        "a topic is deleted without a backup of its newest records or offsets",
-        outcome ? Error{ErrorCode::kTimedOut, response.gaps.front()} : outcome.error());
-  for (const ReplyAddress& address : requested.reply_to)
-    context_.shard.output.send(address.shard, BackupResponse{address.token, response});
+  context_.shard.output.send(
+      requested.reply_to.shard,
+      BackupResponse{requested.reply_to.token, response_of(requested.job.get(), outcome)});
 }
 
 void BackupHost::on_lag(const LagResponse& response) {
   if (scheduled_) scheduled_->on_lag(response);
+  deletions_.on_lag(response);
   for (const RequestedJob& each : requested_) each.job->on_lag(response);
 }
 
 void BackupHost::on_tick() {
-  if (!context_.shard.config.tier || !context_.shard.metadata.is_there()) return;
+  if (!context_.shard.metadata.is_there()) return;
+  deletions_.on_tick();
+  if (!context_.shard.config.tier) return;
   offsets_.on_tick();
   if (context_.shard.index != ShardIndex(0)) return;
   std::erase_if(requested_, [&](const RequestedJob& each) {
@@ -133,7 +97,6 @@ void BackupHost::on_tick() {
                     ErrorCode::kTimedOut, "the timeout has passed: " + each.job->describe_wait())));
     return true;
   });
-  maybe_start_deletion_backup();
   if (scheduled_) scheduled_->outcome() ? end_scheduled_backup() : scheduled_->on_tick();
   if (sweep_ && sweep_->outcome()) {
     const Status outcome = *std::exchange(sweep_, nullptr)->outcome();

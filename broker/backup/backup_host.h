@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "broker/backup/backup_job.h"
+#include "broker/backup/deletion_backups.h"
 #include "broker/backup/messages.h"
 #include "broker/backup/offset_transfer.h"
 
@@ -30,13 +31,11 @@ class BackupHost {
  private:
   struct RequestedJob {
     std::unique_ptr<BackupJob> job;
-    std::vector<ReplyAddress> reply_to;
+    ReplyAddress reply_to;
     MonotonicTime deadline;
-    bool precedes_deletion = false;
   };
 
   void start(BackupRequest request);
-  void maybe_start_deletion_backup();
   void reply(const RequestedJob& requested, const Status& outcome);
   void advance_schedule();
   void end_scheduled_backup();
@@ -44,7 +43,7 @@ class BackupHost {
   TierContext& context_;
   OffsetTransfer offsets_;
   std::list<RequestedJob> requested_;
-  std::vector<BackupRequest> deletions_;  // for at most the timeout of a running backup
+  DeletionBackups deletions_{context_};
   std::unique_ptr<BackupJob> scheduled_;
   std::unique_ptr<BackupJob> sweep_;
   bool sweeps_afterwards_ = false;

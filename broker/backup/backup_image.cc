@@ -2,10 +2,30 @@
 
 #include "base/crc32c.h"
 #include "broker/topic_traits.h"
+#include "controller/metadata/apply.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/snapshot.h"
 
 namespace millrace::broker {
+
+std::vector<std::string> BackupImage::deleted_topic_names() const {
+  std::vector<std::string> names;
+  for (const std::string& id : deleted_topics) {
+    const controller::Topic* const topic = image->topic(TopicId(Uuid::parse(id).value_or(Uuid())));
+    if (topic != nullptr && names.size() < controller::kNamedDeletedTopicsMax)
+      names.push_back(topic->name);
+  }
+  return names;
+}
+
+Result<controller::ImagePtr> BackupImage::image_to_restore() const {
+  controller::MetadataTransaction records;
+  for (const auto& [id, tier] : image->tiers()) {
+    if (tier.tail && std::ranges::count(deleted_topics, id.topic_id.to_string()) > 0)
+      records.emplace_back(controller::TierRecord{id, tier.with_tail()});
+  }
+  return records.empty() ? image : controller::apply_records(*image, records);
+}
 
 BytesChain BackupImage::encode() const {
   storage::BackupContent content{
@@ -57,8 +77,10 @@ std::vector<const controller::Topic*> user_topics(const controller::MetadataImag
   return topics;
 }
 
-kafka::ManageBackupsResponse::BackupInfo describe_backup(const storage::BackupName& name) {
-  return {name.store.to_string(), name.time.value(), std::string(name_of(name.kind))};
+kafka::ManageBackupsResponse::BackupInfo describe_backup(const storage::BackupName& name,
+                                                         std::vector<std::string> deleted_topics) {
+  return {name.store.to_string(), name.time.value(), std::string(name_of(name.kind)),
+          std::move(deleted_topics)};
 }
 
 kafka::ManageBackupsResponse::BackupTopic describe_backup_topic(
@@ -67,8 +89,10 @@ kafka::ManageBackupsResponse::BackupTopic describe_backup_topic(
       topic.name, static_cast<std::int32_t>(topic.partitions.size()), topic.is_backed_up(),
       image.backups().is_restoring(topic.id)};
   for (std::int32_t i = 0; i < row.partitions; ++i) {
-    if (const controller::TierState* const tier = image.tier({topic.id, PartitionIndex(i)}))
-      row.offsets += tier->end - tier->start;
+    const controller::TierState* const tier = image.tier({topic.id, PartitionIndex(i)});
+    if (tier == nullptr) continue;
+    row.offsets += tier->end - tier->start;
+    row.bytes += static_cast<std::int64_t>(tier->record_bytes);
   }
   return row;
 }

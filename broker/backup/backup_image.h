@@ -20,6 +20,11 @@ struct BackupImage {
   SettingMap topic_defaults{};
   std::vector<std::string> deleted_topics{};  // the ids of those for whose deletion it was made
 
+  /// The first kNamedDeletedTopicsMax.
+  [[nodiscard]] std::vector<std::string> deleted_topic_names() const;
+  /// Returns the image in which the tiers of the deleted topics end with their tails.
+  [[nodiscard]] Result<controller::ImagePtr> image_to_restore() const;
+
   /// Leaves out the list of the other backups.
   [[nodiscard]] BytesChain encode() const;
   static Result<BackupImage> decode(const SharedBytes& stored, const std::string& name);
@@ -32,7 +37,8 @@ std::uint32_t topics_checksum(const controller::MetadataImage& image);
 /// All but the internal topics, sorted by name.
 std::vector<const controller::Topic*> user_topics(const controller::MetadataImage& image);
 
-kafka::ManageBackupsResponse::BackupInfo describe_backup(const storage::BackupName& name);
+kafka::ManageBackupsResponse::BackupInfo describe_backup(const storage::BackupName& name,
+                                                         std::vector<std::string> deleted_topics);
 kafka::ManageBackupsResponse::BackupTopic describe_backup_topic(
     const controller::MetadataImage& image, const controller::Topic& topic);
 

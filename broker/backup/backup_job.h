@@ -1,12 +1,15 @@
 #pragma once
 
 #include "broker/backup/job_io.h"
+#include "broker/backup/messages.h"
 #include "broker/replication/messages.h"
+#include "broker/requests/error_map.h"
 
 namespace millrace::broker {
 
-/// The most gaps or problems that a job names.
-inline constexpr std::size_t kNamedProblemsMax = 100;
+inline constexpr const char* kNoBucket =
+    "this node has no bucket; set remote.log.storage.system.enable=true and millrace.s3.url in "
+    "every node's file";
 
 /// A backup, a restore or other work of a BackupHost, which owns it and may destroy it at any time.
 /// Every job leaves the cluster and the bucket consistent after each of its steps.
@@ -33,5 +36,14 @@ class BackupJob {
   JobIo io_;
   kafka::ManageBackupsResponse response_;
 };
+
+/// `job` is null if none has run.
+inline kafka::ManageBackupsResponse response_of(BackupJob* job, const Status& outcome) {
+  kafka::ManageBackupsResponse response =
+      job != nullptr && outcome ? job->take_response() : kafka::ManageBackupsResponse();
+  response.error_code = outcome ? kafka::KafkaError::kNone : to_kafka(outcome.error().code);
+  response.error_message = outcome ? std::nullopt : std::optional(outcome.error().message);
+  return response;
+}
 
 }  // namespace millrace::broker

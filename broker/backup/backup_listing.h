@@ -8,6 +8,7 @@ struct ListedBackup {
   storage::BackupName name;
   std::uint64_t bytes = 0;
   std::optional<std::uint32_t> topics_checksum{};  // known for the backups of this cluster
+  std::vector<std::string> deleted_topics{};       // and so are these
 };
 
 /// Returns the backups from the oldest to the newest: those in the metadata if `store` is empty,
@@ -24,6 +25,7 @@ class BackupListing final : public BackupJob {
   void start() override;
 
  private:
+  void name_deleted_topics(const std::vector<ListedBackup>& backups);
   void list_stores(const JobIo::Listing& objects);
 
   const std::optional<std::string> store_;

@@ -4,6 +4,7 @@
 
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/planted.h"
+#include "broker/tier/store_check.h"
 
 namespace millrace::broker {
 
@@ -13,19 +14,20 @@ namespace {
 constexpr int kOffsetsPercent = 40;
 constexpr int kRepeatPercent = 50;
 constexpr int kHighWatermarksPercent = 60;
+/// Well within the time for which a leader refuses records after each request.
+constexpr Duration kClosingInterval = std::chrono::milliseconds(2'500);
+/// Only the markers of transactions can move the high watermarks of closed topics.
+constexpr int kRepeatsMax = 10;
 
 }  // namespace
 
 void BackupRound::on_tick() {
+  keep_topics_closed();
   switch (phase_) {
     case Phase::kStore:
       context_.needs_store = true;
       if (context_.can_use_store()) return begin();
-      if (context_.store_error)
-        io_.finish(
-            fail(context_.store_error->code,
-                 "this node cannot use the cluster's bucket; check its millrace.s3 settings: " +
-                     context_.store_error->message));
+      if (context_.store_error) io_.finish(unusable_store(*context_.store_error));
       return;
     case Phase::kOffsets:
       if (missing_offset_lists() == 0 || has_waited(kOffsetsPercent) ||
@@ -37,7 +39,8 @@ void BackupRound::on_tick() {
                  ? request_uploads()
                  : request_high_watermarks();
     case Phase::kUploads:
-      return check_uploads();
+      if (!has_seen_store_) return;
+      return options_.deleted_topics.empty() ? check_uploads() : check_last_uploads();
     case Phase::kController:
     case Phase::kImage:
       return;
@@ -69,7 +72,29 @@ void BackupRound::begin() {
       return io_.finish(fail(ErrorCode::kTimedOut, "the backup has expired before it was made"));
     backup_ = *begun;
     phase_ = Phase::kOffsets;
+    check_store();
   });
+}
+
+/// A backup in an emptied bucket would look complete.
+void BackupRound::check_store() {
+  context_.io.send(io_.scope(), store_request(store_), [this](const auto& response) {
+    has_seen_store_ = response.has_value();
+    if (response) return;
+    if (response.error().code != ErrorCode::kNotFound) return io_.finish(fail(response.error()));
+    if (context_.readable_store == store_) context_.readable_store = {};
+    io_.finish(unusable_store(response.error()));
+  });
+}
+
+void BackupRound::keep_topics_closed() {
+  if (!next_closing_ || context_.now() < *next_closing_) return;
+  next_closing_ = context_.now() + kClosingInterval;
+  context_.requests.submit(
+      io_.scope(),
+      {controller::AlterBackups{.action = controller::AlterBackups::Action::kRequestUploads,
+                                .topics = options_.deleted_topics}},
+      [](const auto& /*result*/) {});
 }
 
 std::size_t BackupRound::missing_offset_lists() const {
@@ -133,13 +158,20 @@ void BackupRound::on_lag(const LagResponse& response) {
 }
 
 void BackupRound::request_uploads() {
+  if (!options_.deleted_topics.empty()) next_closing_ = context_.now() + kClosingInterval;
   submit(controller::AlterBackups::Action::kRequestUploads, [this] { phase_ = Phase::kUploads; });
+}
+
+Offset BackupRound::uploaded_end(const TopicPartitionId& id) const {
+  if (!is_awaited(id.topic_id)) return Offset(INT64_MAX);
+  const controller::TierState* const tier = context_.image().tier(id);
+  if (tier == nullptr) return kNoOffset;
+  return tier->tail && !options_.deleted_topics.empty() ? tier->tail->end : tier->end;
 }
 
 void BackupRound::check_uploads() {
   const auto is_uploaded = [&](const auto& each) {
-    const controller::TierState* const tier = context_.image().tier(each.first);
-    return (tier != nullptr && tier->end >= each.second) || !is_awaited(each.first.topic_id);
+    return uploaded_end(each.first) >= each.second;
   };
   while (!awaited_ends_.empty() && is_uploaded(*awaited_ends_.begin()))
     awaited_ends_.erase(awaited_ends_.begin());
@@ -147,12 +179,25 @@ void BackupRound::check_uploads() {
   // Another backup has requested newer offsets meanwhile.
   if (offset_lists_ != offset_list_names() && !has_waited(kRepeatPercent))
     return begin_high_watermarks();
-  // The leaders of deleted topics have accepted records until they saw the first request.
-  if (!options_.deleted_topics.empty() && !std::exchange(has_repeated_, true) &&
-      !has_waited(kRepeatPercent))
-    return begin_high_watermarks();
-  std::erase_if(awaited_ends_, is_uploaded);
   store_image();
+}
+
+/// A tail may disappear again, so all partitions are checked in the image that is stored.
+void BackupRound::check_last_uploads() {
+  std::int64_t missing = 0;
+  for (const auto& [id, end] : awaited_ends_) missing += end - std::min(end, uploaded_end(id));
+  if (missing < std::exchange(missing_offsets_, missing)) waiting_since_ = context_.now();
+  if (missing > 0) {
+    if (has_waited(100)) store_image();
+    return;
+  }
+  // The leaders have accepted records until they saw the first request. Before tails existed, they
+  // accept those of transactions throughout.
+  const int repeats_max = context_.has_shared_tiers() ? kRepeatsMax : 1;
+  if (std::exchange(previous_ends_, awaited_ends_) == awaited_ends_ || ++repeats_ > repeats_max)
+    return store_image();
+  waiting_since_ = context_.now();
+  begin_high_watermarks();
 }
 
 std::vector<std::string> BackupRound::gaps() const {
@@ -176,11 +221,11 @@ std::vector<std::string> BackupRound::gaps() const {
   for (const auto& [id, epoch] : without_high_watermark_)
     add(id.topic_id, fmt::format("-{}: no leader has responded", id.partition.value()));
   for (const auto& [id, end] : awaited_ends_) {
+    if (uploaded_end(id) >= end) continue;
     add(id.topic_id,
         fmt::format(
             "-{}: offsets {} to {} are not uploaded; uploads may be slow, or a transaction open",
-            id.partition.value(), image.tier(id) != nullptr ? image.tier(id)->end.value() : 0,
-            end.value() - 1));
+            id.partition.value(), std::max(uploaded_end(id), Offset(0)).value(), end.value() - 1));
   }
   return gaps;
 }
@@ -194,6 +239,7 @@ void BackupRound::store_image() {
                      gaps(),
                      retention_defaults(context_.shard.metadata.settings())};
   for (const TopicId& id : options_.deleted_topics) backup.deleted_topics.push_back(id.to_string());
+  if (context_.has_shared_tiers()) backup_.deleted_topics = backup.deleted_topic_names();
   if (!backup.gaps.empty()) backup.name.kind = storage::BackupKind::kPartial;
   if (!options_.deleted_topics.empty()) backup.name.kind = storage::BackupKind::kDeletion;
   io_.compute([backup] { return backup.encode(); },
@@ -211,7 +257,7 @@ void BackupRound::put_image(const BackupImage& backup, BytesChain body) {
   backup_.time = backup.name.time;
   backup_.is_complete = backup.name.kind == storage::BackupKind::kComplete;
   backup_.topics_checksum = topics_checksum(*backup.image);
-  response_.backups = {describe_backup(backup.name)};
+  response_.backups = {describe_backup(backup.name, backup.deleted_topic_names())};
   response_.gaps = backup.gaps;
   io_.send(
       {.operation = storage::ObjectOperation::kPut, .name = backup_.name, .body = std::move(body)},

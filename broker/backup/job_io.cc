@@ -7,6 +7,7 @@ namespace millrace::broker {
 namespace {
 
 constexpr std::size_t kListedBackupsMax = 10 * controller::kBackupsMax;
+constexpr Duration kListingPageTimeout = std::chrono::minutes(10);
 
 struct ParallelSteps {
   std::size_t count = 0;
@@ -42,8 +43,12 @@ void JobIo::finish(Status outcome) {
 }
 
 void JobIo::send(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done) {
+  send_as_is(with_timeout(std::move(request)), std::move(done));
+}
+
+void JobIo::send_as_is(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done) {
   if (outcome_) return;
-  context_.io.send(scope_, with_timeout(std::move(request)),
+  context_.io.send(scope_, std::move(request),
                    [this, done = std::move(done)](const auto& response) {
                      response ? done(*response) : finish(fail(response.error()));
                    });
@@ -57,17 +62,20 @@ void JobIo::submit(controller::Command command, DoneWith<controller::CommandResu
                            });
 }
 
-void JobIo::list(const std::string& prefix,
-                 const std::function<void(const Listing&, const Done&)>& on_page, const Done& done,
-                 std::string page_token) {
-  send({.operation = storage::ObjectOperation::kList,
-        .name = prefix,
-        .page_token = std::move(page_token)},
-       [this, prefix, on_page, done](const storage::ObjectResponse& page) {
-         on_page(page.objects, [this, prefix, on_page, done, token = page.next_page_token] {
-           token.empty() ? done() : list(prefix, on_page, done, token);
-         });
-       });
+void JobIo::list(const std::string& prefix, const OnPage& on_page, const Done& done) {
+  list_from({.operation = storage::ObjectOperation::kList,
+             .name = prefix,
+             .timeout = kListingPageTimeout},
+            on_page, done);
+}
+
+void JobIo::list_from(storage::ObjectRequest request, const OnPage& on_page, const Done& done) {
+  send_as_is(request, [this, request, on_page, done](const storage::ObjectResponse& page) mutable {
+    request.page_token = page.next_page_token;
+    on_page(page.objects, [this, request, on_page, done] {
+      request.page_token.empty() ? done() : list_from(request, on_page, done);
+    });
+  });
 }
 
 void JobIo::list_all(const std::string& prefix, DoneWith<Listing> done) {
@@ -79,7 +87,8 @@ void JobIo::list_all(const std::string& prefix, DoneWith<Listing> done) {
         ErrorCode::kPolicyViolation,
         fmt::format("{} has more than {} objects; delete the oldest", prefix, kListedBackupsMax)));
   };
-  list(prefix, on_page, [all, done = std::move(done)] { done(*all); });
+  list_from(with_timeout({storage::ObjectOperation::kList, prefix}), on_page,
+            [all, done = std::move(done)] { done(*all); });
 }
 
 void JobIo::load_backup(const storage::ListedObject& object, DoneWith<BackupImage> done) {

@@ -19,6 +19,7 @@ class JobIo {
   template <class Value>
   using DoneWith = std::function<void(const Value&)>;
   using Listing = std::vector<storage::ListedObject>;
+  using OnPage = std::function<void(const Listing&, const Done&)>;
 
   explicit JobIo(TierContext& context) : context_(context) {}
 
@@ -31,10 +32,9 @@ class JobIo {
   void send(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done);
   /// Errors of single items do not end the job.
   void submit(controller::Command command, DoneWith<controller::CommandResult> done);
-  /// `on_page` calls its second argument when it is ready for the next page.
-  void list(const std::string& prefix,
-            const std::function<void(const Listing&, const Done&)>& on_page, const Done& done,
-            std::string page_token = "");
+  /// `on_page` calls its second argument when it is ready for the next page. A page may take
+  /// minutes, as in S3 where it has to pass many delete markers.
+  void list(const std::string& prefix, const OnPage& on_page, const Done& done);
   /// For a folder of backups or of stores.
   void list_all(const std::string& prefix, DoneWith<Listing> done);
   void load_backup(const storage::ListedObject& object, DoneWith<BackupImage> done);
@@ -71,7 +71,8 @@ class JobIo {
             return compute([decode, charge, body = response->body] { return decode(body); },
                            on_decoded);
           const ErrorCode code = response.error().code;
-          if (code != ErrorCode::kNotFound && code != ErrorCode::kCorrupt)
+          if (code != ErrorCode::kNotFound && code != ErrorCode::kCorrupt &&
+              code != ErrorCode::kUnsupported)
             return finish(fail(response.error()));
           done(Decoded(fail(response.error())));
         });
@@ -83,6 +84,8 @@ class JobIo {
   static constexpr int kCorruptReadRetries = 3;
 
   static storage::ObjectRequest with_timeout(storage::ObjectRequest request);
+  void send_as_is(storage::ObjectRequest request, DoneWith<storage::ObjectResponse> done);
+  void list_from(storage::ObjectRequest request, const OnPage& on_page, const Done& done);
 
   TierContext& context_;
   CallbackScope scope_;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/coordination/coordinator_topics.h"
+#include "broker/planted.h"
 
 namespace millrace::broker {
 
@@ -29,7 +30,8 @@ std::vector<storage::SavedGroup> saved_groups_of(const GroupTable& table,
   return groups;
 }
 
-/// Offsets above the backup's end are assigned again, so the group must not skip them.
+/// Offsets above the backup's end are assigned again, so the group must not skip them. Below
+/// its start, a consumer would reset its position, by default to the end.
 std::vector<RestoreOffsets> offsets_to_import(const storage::SavedGroup& group,
                                               const controller::Restore& restore,
                                               const controller::MetadataImage& image) {
@@ -39,14 +41,19 @@ std::vector<RestoreOffsets> offsets_to_import(const storage::SavedGroup& group,
     if (restored == restore.topics.end()) continue;
     const TopicPartitionId id{restored->second, saved.id.partition};
     if (image.partition(id) == nullptr) continue;
-    const Offset end = image.tier(id) != nullptr ? image.tier(id)->end : Offset(0);
+    const controller::TierState tier =
+        image.tier(id) != nullptr ? *image.tier(id) : controller::TierState();
+    // A negative offset stands for none.
+    const bool is_raised = saved.offset >= Offset(0) && !planted(Bug::kOffsetBelowStart);
     if (batches.empty() || batches.back().offsets.size() >= kImportedOffsetsPerBatch)
       batches.push_back({group.id});
-    batches.back().offsets.push_back({{image.topic(id.topic_id)->name, id.partition},
-                                      {.offset = std::min(saved.offset, end),
-                                       .metadata = saved.metadata,
-                                       .topic_id = id.topic_id,
-                                       .is_copy = saved.is_copy}});
+    batches.back().offsets.push_back(
+        {{image.topic(id.topic_id)->name, id.partition},
+         {.offset = std::clamp(
+              saved.offset, is_raised ? tier.start : std::min(saved.offset, tier.start), tier.end),
+          .metadata = saved.metadata,
+          .topic_id = id.topic_id,
+          .is_copy = saved.is_copy}});
   }
   return batches;
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "broker/backup/backup_round.h"
+#include "broker/backup/restore_access.h"
 #include "broker/backup/restore_commands.h"
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/handler_support/internal_topics.h"
@@ -36,14 +37,47 @@ void RestoreJob::try_next_backup() {
       });
       return try_next_backup();
     }
-    backup_ = backup;
-    response_.backups = {describe_backup(backup.name)};
-    response_.gaps = backup.gaps;
-    if (const Status chosen = choose_topics(); !chosen) return io_.finish(chosen);
+    if (const Status accepted = accept(backup); !accepted) return io_.finish(accepted);
     const bool claims = action_ != BackupAction::kVerify && !request_.store.empty() &&
                         !request_.is_drill && !request_.validate_only;
     claims ? check_not_adopted() : check_objects();
   });
+}
+
+/// The checks that need no further object. A verification makes those that concern the backup.
+Status RestoreJob::accept(const BackupImage& backup) {
+  backup_ = backup;
+  ASSIGN_OR_RETURN(backup_.image, backup.image_to_restore());
+  response_.backups = {describe_backup(backup.name, backup.deleted_topic_names())};
+  response_.gaps = backup.gaps;
+  if (backup.image->version_level() > context_.image().version_level())
+    return fail(ErrorCode::kUnsupportedVersion,
+                fmt::format("the backup has millrace.version {}, and this cluster {}; run: "
+                            "millrace feature raise millrace.version",
+                            backup.image->version_level(), context_.image().version_level()));
+  RETURN_IF_ERROR(choose_topics());
+  if (action_ == BackupAction::kVerify) return {};
+  if (!request_.store.empty()) RETURN_IF_ERROR(check_other_store());
+  return authorize();
+}
+
+/// Returns null unless the restore deletes an existing topic for this one.
+const controller::Topic* RestoreJob::replaced_topic(const controller::Topic& source) const {
+  if (!request_.replaces || action_ == BackupAction::kVerify ||
+      kept_restore(source.name) != nullptr)
+    return nullptr;
+  return context_.image().topic(request_.new_name.empty() ? source.name : request_.new_name);
+}
+
+Status RestoreJob::authorize() const {
+  std::vector<RestoredName> names;
+  names.reserve(topics_.size());
+  for (std::size_t i = 0; i < topics_.size(); ++i)
+    names.push_back(
+        {topics_[i]->name, response_.topics[i].name, replaced_topic(*topics_[i]) != nullptr});
+  const char* const action =
+      action_ == BackupAction::kRestoreTopic ? "topic restore" : "backup restore";
+  return authorize_restore(context_.shard, call_, names, request_.validate_only ? "" : action);
 }
 
 /// Without a time, the operator means a deleted topic, and not one that a client has created again.
@@ -109,8 +143,7 @@ Status RestoreJob::choose_topics() {
           topic->name +
           ": this backup was not made for its deletion, and may lack its last minutes");
   }
-  return action_ == BackupAction::kVerify || request_.store.empty() ? Status()
-                                                                    : check_other_store();
+  return {};
 }
 
 Status RestoreJob::check_other_store() const {
@@ -210,16 +243,34 @@ bool RestoreJob::is_repeated_restore(const std::string& topic) const {
          context_.image().backups().restore_of(own->id) != nullptr;
 }
 
+/// Leaves out the topics whose restore would lose the records of an existing one. A client may
+/// create that at any time, so the check is repeated after the backup.
+void RestoreJob::check_replaced_topics(bool are_backed_up) {
+  std::erase_if(restored_topics_, [&](const controller::Topic* topic) {
+    const controller::Topic* const own = replaced_topic(*topic);
+    if (own == nullptr || request_.accepts_loss ||
+        (are_backed_up ? backed_up_.contains(own->id) : own->is_backed_up()))
+      return false;
+    const auto row = std::ranges::find(topics_, topic) - topics_.begin();
+    response_.topics[static_cast<std::size_t>(row)].problem = fmt::format(
+        "the existing topic has no backup, so --replace would delete its records for good; run "
+        "millrace backup enable {} "
+        "first, choose another name with topic restore --as, or add --accept-loss",
+        own->name);
+    return true;
+  });
+}
+
 void RestoreJob::back_up_replaced_topics() {
-  BackupRound::Options options{std::chrono::seconds(10)};
+  check_replaced_topics(/*are_backed_up=*/false);
   for (const controller::Topic* topic : restored_topics_) {
-    const controller::Topic* const own =
-        context_.image().topic(request_.new_name.empty() ? topic->name : request_.new_name);
-    if (own != nullptr && own->is_backed_up()) options.deleted_topics.push_back(own->id);
+    const controller::Topic* const own = replaced_topic(*topic);
+    if (own != nullptr && own->is_backed_up()) backed_up_.insert(own->id);
   }
-  if (options.deleted_topics.empty() || !request_.replaces || request_.validate_only)
-    return restore_settings();
-  last_backup_ = std::make_unique<BackupRound>(context_, std::move(options));
+  if (backed_up_.empty() || request_.validate_only) return restore_settings();
+  last_backup_ = std::make_unique<BackupRound>(
+      context_,
+      BackupRound::Options{kDeletionStallMax, false, {backed_up_.begin(), backed_up_.end()}});
   last_backup_->start();
 }
 
@@ -227,11 +278,11 @@ void RestoreJob::on_last_backup(BackupJob& backup) {
   Status outcome = backup.outcome().value_or(Status());
   if (const auto gaps = backup.take_response().gaps; outcome && !gaps.empty())
     outcome = fail(ErrorCode::kInvalidRequest, gaps.front());
-  if (outcome) return restore_settings();
-  io_.finish(
-      fail(outcome.error().code, fmt::format("the topic to replace cannot be backed up: {}; try "
-                                             "again, or delete it and choose the backup with --at",
-                                             outcome.error().message)));
+  if (outcome || request_.accepts_loss) return restore_settings();
+  io_.finish(fail(
+      outcome.error().code,
+      fmt::format("the topic to replace cannot be backed up: {}; try again, or add --accept-loss",
+                  outcome.error().message)));
 }
 
 void RestoreJob::on_lag(const LagResponse& response) {
@@ -267,6 +318,7 @@ void RestoreJob::restore_settings() {
 }
 
 void RestoreJob::restore_topics() {
+  check_replaced_topics(/*are_backed_up=*/true);
   const MetadataView& metadata = context_.shard.metadata;
   const controller::RestoreTopics common = restore_command();
   const auto needs = [&](std::string_view name) {
@@ -329,6 +381,7 @@ std::string RestoreJob::describe_wait() const {
   if (awaits_topics_)
     return "the topics are restored, and open by themselves when all group coordinators have "
            "imported their offsets; check millrace cluster health";
+  if (last_backup_) return "the topics to replace are not backed up yet";
   return commands_.empty() ? "the objects of the backup are not all checked yet"
                            : "the controller has not responded";
 }

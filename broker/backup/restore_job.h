@@ -12,9 +12,10 @@ namespace millrace::broker {
 /// topic or a cluster, and waits until clients can use the topics.
 class RestoreJob final : public BackupJob {
  public:
-  RestoreJob(TierContext& context, kafka::ManageBackupsRequest request)
+  RestoreJob(TierContext& context, kafka::ManageBackupsRequest request, Call call)
       : BackupJob(context),
         request_(std::move(request)),
+        call_(std::move(call)),
         action_(static_cast<kafka::BackupAction>(request_.action)) {}
 
   void start() override;
@@ -26,7 +27,11 @@ class RestoreJob final : public BackupJob {
   void try_next_backup();
   [[nodiscard]] bool has_wanted_topic(const controller::MetadataImage& image) const;
   [[nodiscard]] std::string why_no_backup() const;
+  Status accept(const BackupImage& backup);
   Status choose_topics();
+  [[nodiscard]] const controller::Topic* replaced_topic(const controller::Topic& source) const;
+  [[nodiscard]] Status authorize() const;
+  void check_replaced_topics(bool are_backed_up);
   [[nodiscard]] Status check_other_store() const;
   [[nodiscard]] const controller::Restore* kept_restore(const std::string& topic) const;
   [[nodiscard]] bool is_repeated_restore(const std::string& topic) const;
@@ -43,6 +48,7 @@ class RestoreJob final : public BackupJob {
   void on_item(const controller::Command& command, const controller::ItemResult& item);
 
   const kafka::ManageBackupsRequest request_;
+  const Call call_;
   const kafka::BackupAction action_;
   std::vector<ListedBackup> candidates_;  // the newest last
   BackupImage backup_;
@@ -50,6 +56,7 @@ class RestoreJob final : public BackupJob {
   std::unique_ptr<BackupCheck> check_;
   std::vector<const controller::Topic*> restored_topics_;
   std::unique_ptr<BackupJob> last_backup_;  // of the topics that they replace
+  std::set<TopicId> backed_up_;             // by that one
   std::deque<controller::Command> commands_;
   bool awaits_topics_ = false;
 };

@@ -6,13 +6,30 @@
 
 namespace millrace::broker {
 
+Sweep::Sweep(TierContext& context)
+    : BackupJob(context),
+      needed_(io_, {[this](const std::string& name) { return is_swept(name); },
+                    [this](const TopicId& /*topic*/, const Error& error) {
+                      if (planted(Bug::kSweepAfterFailedRead)) return;
+                      io_.finish(error.code == ErrorCode::kNotFound && has_later_sweep()
+                                     ? Status()
+                                     : fail(error));
+                    },
+                    /*skips_repeats=*/true}) {}
+
+/// It may have deleted objects that this sweep's older image needs.
+bool Sweep::has_later_sweep() const {
+  return context_.backup_status().round / context_.sweep_rounds >
+         catalog().status().round / context_.sweep_rounds;
+}
+
 void Sweep::start() {
   const Offset kept_from = catalog().status().kept_from;
-  stores_ = {image_->tier_store()};
+  stores_ = {image_->tier_store().to_string() + "/"};
   for (const auto& [store, adopted_at] : catalog().status().other_stores) {
     // An earlier backup may not know the topics that were restored from that store.
     if (adopted_at != kNoOffset && (adopted_at < kept_from || planted(Bug::kAdoptedTooEarly)))
-      stores_.push_back(store);
+      stores_.insert(store.to_string() + "/");
   }
   for (const auto& [number, backup] : catalog().all()) {
     if (backup.is_stored() && backup.image_end <= kept_from) roots_.push_back(backup);
@@ -73,71 +90,88 @@ void Sweep::load_next_root() {
 }
 
 void Sweep::add_root(const controller::MetadataImage& image) {
-  for (const auto& [id, tier] : image.tiers()) walk_.add(id.topic_id, tier);
-  for (const auto& [partition, list] : image.backups().offset_lists()) keep(list.name);
+  for (const auto& [id, tier] : image.tiers()) {
+    needed_.add_tier(id, tier);
+    if (tier.tail) needed_.add_tier(id, tier.with_tail());
+  }
+  for (const auto& [partition, list] : image.backups().offset_lists())
+    needed_.add_common(list.name);
   for (const auto& [number, restore] : image.backups().restores()) {
-    for (const controller::OffsetList& list : restore.offset_lists) keep(list.name);
+    for (const controller::OffsetList& list : restore.offset_lists) needed_.add_common(list.name);
   }
 }
 
-void Sweep::keep(const std::string& name) {
-  if (std::ranges::any_of(stores_,
-                          [&](const Uuid& store) { return name.starts_with(store.to_string()); }))
-    add_object(io_, *needed_, name);
+bool Sweep::is_swept(const std::string& name) const {
+  return std::ranges::any_of(stores_, [&](const auto& store) { return name.starts_with(store); });
 }
 
 /// The rules above already protect the current tiers. They are read too, so that no mistake can
 /// delete live records.
 void Sweep::find_needed_objects() {
   add_root(*image_);
-  for (const auto& [number, backup] : catalog().all()) keep(backup.name);
-  walk_.run({.on_object = [this](const TopicId& /*topic*/, const auto& entry) { keep(entry.name); },
-             .on_error =
-                 [this](const TopicId& /*topic*/, const Error& error) {
-                   if (!planted(Bug::kSweepAfterFailedRead)) io_.finish(fail(error));
-                 },
-             .done = [this] { sort_objects(io_, needed_, [this] { sweep_next_store(); }); },
-             .skips_repeats = true});
+  for (const auto& [number, backup] : catalog().all()) needed_.add_common(backup.name);
+  listed_store_ = stores_.begin();
+  needed_.survey(/*reads_records=*/false, [](const TopicId& /*topic*/, const auto& /*entry*/) {},
+                 [this] {
+                   needed_.has_next_range()
+                       ? needed_.load_next_range([this] { sweep_next_store(); })
+                       : sweep_next_store();
+                 });
 }
 
-/// Objects with unknown names stay.
-bool Sweep::is_garbage(const std::string& name) {
-  if (needed_->mark_listed(name)) return false;
-  const auto object = storage::parse_object_name(name);
-  if (stores_.back() != image_->tier_store()) return object || storage::BackupName::parse(name);
+/// Objects with unknown names stay, and so do those that a server lists out of order.
+bool Sweep::is_garbage(const storage::ListedObject& object) {
+  const std::string& name = object.name;
+  if (needed_.on_listed(object) || needed_.is_in_earlier_range(name)) return false;
+  const auto parsed = storage::parse_object_name(name);
+  if (!name.starts_with(image_->tier_store().to_string()))
+    return parsed || storage::BackupName::parse(name);
   if (planted(Bug::kDeletedTopicUnswept) &&
       std::ranges::none_of(image_->topics(), [&](const auto* topic) {
         return name.find(topic->id.to_string()) != std::string::npos;
       }))
     return false;
-  return object && (object->round < floor_ || planted(Bug::kFloorNotKept));
+  return parsed && (parsed->round < floor_ || planted(Bug::kFloorNotKept));
 }
 
 void Sweep::sweep_next_store() {
-  if (stores_.empty() && needed_->missing_count() > 0) {
-    context_.io.count_corrupt_response();
-    return io_.finish(fail(
-        ErrorCode::kNotFound,
-        fmt::format("the bucket lacks {} objects of topics or backups; run millrace backup verify",
-                    needed_->missing_count())));
+  if (listed_store_ == stores_.end()) return finish();
+  io_.list(
+      *listed_store_++,
+      [this](const JobIo::Listing& page, const JobIo::Done& next) { sweep_page(page, next); },
+      [this] { sweep_next_store(); });
+}
+
+void Sweep::sweep_page(JobIo::Listing page, const JobIo::Done& done) {
+  std::vector<std::string> garbage;
+  auto next = page.begin();
+  for (; next != page.end() && !needed_.is_in_later_range(next->name); ++next) {
+    if (is_garbage(*next)) garbage.push_back(next->name);
   }
-  if (stores_.empty()) {
-    return io_.submit(
-        {controller::AlterBackups{
-            controller::AlterBackups::Action::kFinishSweep, {}, context_.shard.now.wall}},
-        [this](const auto& /*result*/) { io_.finish(); });
-  }
-  const auto on_page = [this](const JobIo::Listing& page, const JobIo::Done& next) {
-    std::vector<std::string> garbage;
-    for (const storage::ListedObject& object : page) {
-      if (is_garbage(object.name)) garbage.push_back(object.name);
-    }
-    delete_objects(std::move(garbage), next);
-  };
-  io_.list(stores_.back().to_string() + "/", on_page, [this] {
-    stores_.pop_back();
-    sweep_next_store();
+  page.erase(page.begin(), next);
+  delete_objects(std::move(garbage), [this, rest = std::move(page), done] {
+    rest.empty() ? done() : load_next_range([this, rest, done] { sweep_page(rest, done); });
   });
+}
+
+void Sweep::load_next_range(const JobIo::Done& done) {
+  unreadable_ += needed_.count_unreadable_in_range();
+  needed_.load_next_range(done);
+}
+
+void Sweep::finish() {
+  if (needed_.has_next_range()) return load_next_range([this] { finish(); });
+  unreadable_ += needed_.count_unreadable_in_range() + needed_.count_unreadable_common();
+  if (unreadable_ > 0 && !has_later_sweep()) {
+    context_.io.count_corrupt_response();
+    return io_.finish(fail(ErrorCode::kNotFound,
+                           fmt::format("the bucket lacks {} objects of topics or backups, or has "
+                                       "archived or truncated them; run millrace backup verify",
+                                       unreadable_)));
+  }
+  io_.submit({controller::AlterBackups{
+                 controller::AlterBackups::Action::kFinishSweep, {}, context_.shard.now.wall}},
+             [this](const auto& /*result*/) { io_.finish(); });
 }
 
 void Sweep::delete_objects(std::vector<std::string> names, const JobIo::Done& done) {

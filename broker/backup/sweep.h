@@ -1,7 +1,7 @@
 #pragma once
 
 #include "broker/backup/backup_job.h"
-#include "broker/backup/tier_walk.h"
+#include "broker/backup/needed_objects.h"
 
 namespace millrace::broker {
 
@@ -13,7 +13,7 @@ namespace millrace::broker {
 /// outdated image is harmless.
 class Sweep final : public BackupJob {
  public:
-  using BackupJob::BackupJob;
+  explicit Sweep(TierContext& context);
 
   void start() override;
 
@@ -23,18 +23,23 @@ class Sweep final : public BackupJob {
   void delete_expired_backups(const JobIo::Listing& backups);
   void load_next_root();
   void add_root(const controller::MetadataImage& image);
-  void keep(const std::string& name);
+  [[nodiscard]] bool is_swept(const std::string& name) const;
+  [[nodiscard]] bool has_later_sweep() const;
   void find_needed_objects();
   void sweep_next_store();
-  [[nodiscard]] bool is_garbage(const std::string& name);
+  void sweep_page(JobIo::Listing page, const JobIo::Done& done);
+  void load_next_range(const JobIo::Done& done);
+  [[nodiscard]] bool is_garbage(const storage::ListedObject& object);
+  void finish();
   void delete_objects(std::vector<std::string> names, const JobIo::Done& done);
 
   const controller::ImagePtr image_ = context_.shard.metadata.shared_image();
   std::vector<controller::Backup> roots_;  // that are not loaded yet
-  std::vector<Uuid> stores_;               // that are not swept yet
+  std::set<std::string> stores_;           // their prefixes, in the order of a listing
+  std::set<std::string>::const_iterator listed_store_;
   std::int64_t floor_ = 0;
-  TierWalk walk_{io_};
-  const std::shared_ptr<storage::ObjectSet> needed_ = std::make_shared<storage::ObjectSet>();
+  NeededObjects needed_;
+  std::size_t unreadable_ = 0;  // in the earlier ranges
 };
 
 }  // namespace millrace::broker

@@ -1,55 +1,58 @@
 #pragma once
 
+#include <deque>
 #include <set>
 
 #include "broker/backup/job_io.h"
-#include "storage/tier/object_set.h"
 
 namespace millrace::broker {
 
-/// Visits all objects that some tiers need. It reads from the bucket, never from the cache. Owned
-/// by a job.
+/// Visits all objects that some tiers need, depth first. It reads from the bucket, never from the
+/// cache. Owned by a NeededObjects.
 class TierWalk {
  public:
+  /// The manifest of one tier.
+  struct Root {
+    TopicPartitionId id;
+    storage::TierEntry manifest;  // begins at the log start offset
+  };
   struct Visitor {
-    /// For each manifest, page and footer.
-    std::function<void(const TopicId&, const storage::TierEntry&)> on_object;
+    /// For each manifest, page and footer, with the number of its root.
+    std::function<void(std::size_t, const storage::TierEntry&)> on_object;
     /// A part is missing or corrupt, so the objects that it lists are not visited.
-    std::function<void(const TopicId&, const Error&)> on_error;
+    std::function<void(std::size_t, const Error&)> on_error;
     JobIo::Done done;
     bool reads_records = false;
-    /// Visits what several tiers share only once.
+    /// Skips most of what a root shares with its neighbours.
     bool skips_repeats = false;
   };
 
-  explicit TierWalk(JobIo& io) : io_(io) {}
+  /// Both arguments outlive the walk.
+  TierWalk(JobIo& io, const std::vector<Root>& roots) : io_(io), roots_(roots) {}
 
-  void add(const TopicId& topic, const controller::TierState& tier);
-  /// Requires: no earlier run is in progress.
-  void run(Visitor visitor);
+  /// Visits the roots with these numbers. Requires: no earlier run is in progress.
+  void run(std::vector<std::size_t> numbers, Visitor visitor);
 
  private:
   struct Read {
-    TopicId topic;
-    Offset start;
+    std::size_t root = 0;
     std::vector<storage::TierEntry> entries;  // one index, or adjoining blocks
   };
+  using Visited = std::set<std::tuple<std::string, std::uint64_t, Offset>>;
 
   void advance();
+  bool is_repeat(const Read& read);
   void begin(const Read& read);
-  void on_index(const Read& read, const storage::TierIndex& index);
+  void on_index(std::size_t root, const storage::TierIndex& index);
 
   JobIo& io_;
+  const std::vector<Root>& roots_;
   Visitor visitor_;
+  std::vector<std::size_t> waiting_roots_;
   std::vector<Read> stack_;
-  std::set<std::pair<std::string, Offset>> visited_;
+  Visited visited_;
+  std::deque<Visited::iterator> visited_order_;
   std::size_t in_flight_ = 0;
 };
-
-/// Adds the name, or ends the job if the set is full.
-void add_object(JobIo& io, storage::ObjectSet& objects, const std::string& name);
-/// Sorts the set on the I/O pool.
-void sort_objects(JobIo& io, const std::shared_ptr<storage::ObjectSet>& objects,
-                  const JobIo::Done& done);
 
 }  // namespace millrace::broker

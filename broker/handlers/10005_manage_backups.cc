@@ -71,7 +71,7 @@ Status check_backup_request(const controller::MetadataImage& image,
     return fail(ErrorCode::kUnsupportedVersion,
                 "backups need millrace.version 5; when all nodes are upgraded, run: millrace "
                 "feature raise millrace.version");
-  if (action < BackupAction::kStatus || action > BackupAction::kAdoptStore)
+  if (action < BackupAction::kStatus || action > BackupAction::kResetStore)
     return invalid(fmt::format("there is no action {}", request.action));
   const bool needs_store =
       action == BackupAction::kRestoreCluster || action == BackupAction::kAdoptStore;
@@ -94,6 +94,18 @@ Status check_backup_request(const controller::MetadataImage& image,
   return {};
 }
 
+/// A RestoreJob reports its topics itself.
+void audit_store_change(HandlerContext& context, const Call& call,
+                        const kafka::ManageBackupsRequest& request) {
+  const auto action = static_cast<BackupAction>(request.action);
+  if (action == BackupAction::kAdoptStore)
+    context.access(call).audit_action(Operation::kAlter, "Store:" + request.store, "tier adopt");
+  if (action == BackupAction::kResetStore && !request.validate_only)
+    context.access(call).audit_action(
+        Operation::kAlter, "Store:" + context.metadata().image().tier_store().to_string(),
+        "backup reset");
+}
+
 }  // namespace
 
 void start_manage_backups(HandlerContext& context, Call call, kafka::ManageBackupsRequest request) {
@@ -105,7 +117,10 @@ void start_manage_backups(HandlerContext& context, Call call, kafka::ManageBacku
                                          valid.error().message);
   const Token token = context.pending().next_token();
   const ReplyAddress address = context.reply_address(token);
-  context.send_to_shard(ShardIndex(0), BackupRequest{address, std::move(request)});
+  audit_store_change(context, call, request);
+  BackupRequest message{address, std::move(request), call};
+  message.call.context.quota = nullptr;
+  context.send_to_shard(ShardIndex(0), std::move(message));
   context.pending().add(token, std::make_unique<PendingBackupJob>(std::move(call), address));
 }
 

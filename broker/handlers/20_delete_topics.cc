@@ -1,7 +1,10 @@
 #include "broker/handlers/20_delete_topics.h"
 
+#include <fmt/format.h>
+
 #include <map>
 
+#include "base/duration_text.h"
 #include "broker/backup/messages.h"
 #include "broker/handler_support/mutation_quota.h"
 #include "broker/requests/controller_request.h"
@@ -47,60 +50,121 @@ class PendingDeleteTopics final : public ControllerRequest {
   }
 };
 
-/// Deletes the topics after a backup of their newest records, whether that succeeds or not.
+/// The gaps of a backup begin with the partition that they concern.
+bool is_gap_in(std::string_view gap, const std::string& topic) {
+  const std::string_view partition = gap.substr(0, gap.find(':'));
+  return partition.size() < gap.size() && partition.substr(0, partition.rfind('-')) == topic;
+}
+
+/// Returns nothing if a restore will have all of the topic. The cause of a failure names the bucket
+/// or other topics, so only the log has it.
+std::optional<std::string> describe_loss(HandlerContext& context, const controller::Topic& topic,
+                                         const kafka::ManageBackupsResponse& backup) {
+  if (backup.error_message) {
+    const controller::BackupCatalog& catalog = context.metadata().image().backups();
+    TimestampMs newest = kNoTimestamp;
+    for (const auto& [number, each] : catalog.all()) {
+      if (catalog.can_restore(each) && each.image_end > topic.created_at)
+        newest = std::max(newest, each.time);
+    }
+    const auto age =
+        std::chrono::milliseconds(std::max<std::int64_t>(0, context.now().wall - newest));
+    return "its last backup has failed, so " +
+           (newest == kNoTimestamp
+                ? std::string("it cannot be restored")
+                : fmt::format("a restore lacks its records and offsets of the last {}, at least",
+                              age_text(age))) +
+           "; the node's log has the cause";
+  }
+  if (backup.gaps.empty()) return std::nullopt;
+  const auto is_own = [&](const std::string& gap) { return is_gap_in(gap, topic.name); };
+  const auto count = std::ranges::count_if(backup.gaps, is_own);
+  if (count == 0)
+    return "its last backup is partial, so a restore may lack its newest records or offsets; "
+           "millrace topic restore --dry-run names them";
+  return fmt::format(
+      "its last backup is partial, and a restore lacks records of {}{} of its partitions; {}",
+      backup.gaps.size() < kNamedProblemsMax ? "" : "at least ", count,
+      *std::ranges::find_if(backup.gaps, is_own));
+}
+
+/// Deletes the topics after a backup of their newest records, whether that succeeds or not. If the
+/// client cannot wait so long, the BackupHost deletes them.
 class PendingLastBackup final : public PendingRequestFor<BackupResponse> {
  public:
   PendingLastBackup(std::unique_ptr<PendingDeleteTopics> deleting, controller::DeleteTopics command,
-                    std::int32_t timeout_ms)
+                    ReplyAddress address, std::int32_t timeout_ms)
       : PendingRequestFor(deleting->call()),
         deleting_(std::move(deleting)),
         command_(std::move(command)),
+        address_(address),
         timeout_ms_(timeout_ms) {}
 
   bool on_response(HandlerContext& context, BackupResponse& done) override {
-    // The cause names the bucket or other topics, so only the log has it.
-    if (done.response.error_message || !done.response.gaps.empty()) {
-      for (const std::size_t place : deleting_->places)
-        deleting_->response.responses[place].error_message =
-            "its last backup has failed or is partial, so a restore may lack its last minutes, or "
-            "all of a new topic; the "
-            "node's log has the cause";
+    for (const std::size_t place : deleting_->places) {
+      auto& row = deleting_->response.responses[place];
+      const controller::Topic* const topic = context.metadata().image().topic(row.topic_id);
+      if (topic != nullptr && topic->is_backed_up())
+        row.error_message = describe_loss(context, *topic, done.response);
     }
     submit_and_wait(context, std::move(deleting_), controller::Command{std::move(command_)},
                     timeout_ms_);
     return true;
   }
 
+  bool on_deadline(HandlerContext& context) override {
+    on_abandoned(context);
+    controller::CommandResult late;
+    late.error =
+        Error{ErrorCode::kTimedOut,
+              "the topic's last records are still being backed up; it is deleted afterwards"};
+    deleting_->finish(context, late);
+    return true;
+  }
+
+  void on_abandoned(HandlerContext& context) override {
+    DeleteAfterBackup request{address_, {}};
+    for (const std::size_t place : deleting_->places)
+      request.topics.push_back(deleting_->response.responses[place].topic_id);
+    std::erase(request.topics, TopicId());
+    context.send_to_shard(ShardIndex(0), std::move(request));
+  }
+
  private:
   std::unique_ptr<PendingDeleteTopics> deleting_;
   controller::DeleteTopics command_;
+  const ReplyAddress address_;
   const std::int32_t timeout_ms_;
 };
 
 void back_up_and_delete(HandlerContext& context, std::unique_ptr<PendingDeleteTopics> deleting,
                         controller::DeleteTopics command, std::int32_t timeout_ms) {
-  BackupRequest backup;
+  // Enough for most backups, and to find that the bucket is down. Clients wait 30 s for a response.
+  constexpr std::int32_t kBackupWaitMsMin = 12'000;
+  constexpr std::int32_t kControllerWaitMsMax = 30'000;
+  BackupBeforeDeletion backup;
   for (controller::TopicRef& ref : command.topics) {
     const controller::MetadataImage& image = context.metadata().image();
     const controller::Topic* const topic =
         ref.name.empty() ? image.topic(ref.id) : image.topic(ref.name);
     if (topic == nullptr || !topic->is_backed_up()) continue;
-    backup.deleted_topics.push_back(topic->id);
+    backup.topics.push_back(topic->id);
     // Another topic may have the name after the backup.
     deleting->has_resolved_names = deleting->has_resolved_names || !ref.name.empty();
     ref = {"", topic->id};
   }
-  if (backup.deleted_topics.empty() ||
-      !context.metadata().settings().get_bool("delete.topic.enable"))
+  if (backup.topics.empty() || !context.metadata().settings().get_bool("delete.topic.enable"))
     return submit_and_wait(context, std::move(deleting), controller::Command{std::move(command)},
                            timeout_ms);
   const Token token = context.pending().next_token();
-  backup.reply_to = context.reply_address(token);
-  backup.request.action = static_cast<std::int8_t>(kafka::BackupAction::kBackUp);
-  backup.request.timeout_ms = std::clamp(timeout_ms / 2, 3'000, 10'000);
+  const ReplyAddress address = backup.reply_to = context.reply_address(token);
   context.send_to_shard(ShardIndex(0), std::move(backup));
-  context.pending().add(token, std::make_unique<PendingLastBackup>(
-                                   std::move(deleting), std::move(command), timeout_ms / 2));
+  const std::chrono::milliseconds wait(std::max(timeout_ms - timeout_ms / 10, kBackupWaitMsMin));
+  context.pending().add(
+      token,
+      std::make_unique<PendingLastBackup>(std::move(deleting), std::move(command), address,
+                                          std::min(timeout_ms / 2, kControllerWaitMsMax)),
+      context.now().mono + wait);
 }
 
 void refuse(DeleteTopicsResponse::DeletableTopicResult& answer, KafkaError error, const char* why) {

@@ -80,9 +80,10 @@ Status LeaderRole::check_append(const AppendRequest& request) const {
     return fail(ErrorCode::kNotLeaderOrFollower,
                 "the leader is restoring transaction markers from the bucket; nothing was stored");
   }
-  // A transaction that cannot end would hold the uploads back.
-  if (context_.now.mono < replica_.awaits_deletion_until &&
-      !request.batch.header.is_transactional())
+  // Without a TierTail, a transaction that cannot end would hold the uploads back.
+  const bool may_end_transaction =
+      request.marker || (request.batch.header.is_transactional() && !replica_.uploads_tail);
+  if (context_.now.mono < replica_.awaits_deletion_until && !may_end_transaction)
     return fail(ErrorCode::kNotEnoughReplicas,
                 fmt::format("topic {} is being deleted; nothing was stored", replica_.topic));
   return request.marker ? check_marker(replica_.log->producers(), *request.marker)

@@ -77,6 +77,7 @@ struct LocalReplica {
   MonotonicTime has_consumers_until{};  // see ReplicaAck::has_consumers
   /// The last backup of the topic is being made, which would miss further records.
   MonotonicTime awaits_deletion_until{};
+  bool uploads_tail = false;    // for that backup; the cluster's version decides
   bool cannot_restart = false;  // the leader has to restart from the bucket, and a read has failed
   ReplicaTier tier{};
 

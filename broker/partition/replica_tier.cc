@@ -33,6 +33,9 @@ std::vector<storage::SegmentSummary> ReplicaTier::summaries_with(const storage::
   std::vector<storage::SegmentSummary> all;
   // The bucket still has records that compaction has removed.
   if (!log.config().compacts || state->start < log.log_start()) all = summaries;
+  // The manifest cannot be read yet, perhaps during an outage of the bucket.
+  if (summaries.empty() && state->start < log.log_start() && state->youngest_time != kNoTimestamp)
+    all = {{state->record_bytes, state->end, state->youngest_time}};
   std::erase_if(all, [&](const auto& each) { return each.end_offset <= state->start; });
   const Offset end = all.empty() ? state->start : all.back().end_offset;
   if (end < log.log_start()) return {};

@@ -31,8 +31,8 @@ struct ReplicaTier {
   [[nodiscard]] bool has_decided_transaction_of(const storage::Log& log) const;
   /// Compaction stays below this offset, so that the bucket misses no tombstone.
   [[nodiscard]] Offset compaction_limit(const storage::Log& log) const;
-  /// Returns both tiers from the log start on, for retention. The result is empty until the
-  /// manifest has been read.
+  /// Returns both tiers from the log start on, for retention. The result is empty if neither
+  /// the manifest nor the metadata has told the age of the uploaded records.
   [[nodiscard]] std::vector<storage::SegmentSummary> summaries_with(const storage::Log& log) const;
 };
 

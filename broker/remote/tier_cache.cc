@@ -9,7 +9,7 @@ namespace {
 /// A fetch gets an error well before its client gives up the connection.
 constexpr Duration kRemoteLoadTimeout = std::chrono::seconds(15);
 constexpr Duration kFailedLoadTime = std::chrono::seconds(1);
-/// How long a part stays cached while memory is scarce, unless it was read; and how long at most.
+/// How long a part stays cached after its last use, if its memory is needed, and otherwise.
 constexpr Duration kCachedTimeMin = std::chrono::seconds(5);
 constexpr Duration kCachedTimeMax = std::chrono::seconds(60);
 constexpr std::uint64_t kCacheSlotBytes = 512;
@@ -29,7 +29,11 @@ Result<Pointer> TierCache::get(const TopicPartitionId& id, const storage::TierEn
     load({entry}, 1);
   }
   Slot& slot = slots_.at(key_of(entry));
-  if (const auto* const value = std::get_if<Pointer>(&slot.content)) return *value;
+  if (const auto* const value = std::get_if<Pointer>(&slot.content)) {
+    // Readers keep an outdated manifest while it is cached, and its objects may be swept one day.
+    if (entry.kind != storage::TierPart::kManifest) slot.used_at = io_.now();
+    return *value;
+  }
   if (const auto* const error = std::get_if<Error>(&slot.content))
     return fail(ErrorCode::kStorageError, error->message);
   slot.waiting.insert(id);
@@ -48,7 +52,7 @@ void TierCache::finish(const storage::TierEntry& entry, Result<Value> value) {
     slot.content = std::move(value).error();
   }
   slot.charge.resize(bytes);
-  slot.loaded_at = io_.now();
+  slot.used_at = io_.now();
   if (!slot.waiting.empty()) ++wake_count_;
   for (const TopicPartitionId& id : std::exchange(slot.waiting, {})) io_.wake(id);
 }
@@ -70,7 +74,7 @@ void TierCache::insert(const storage::TierEntry& entry, storage::TierIndex index
 }
 
 bool TierCache::has_room(const MemoryBudget& budget, std::uint64_t reserved_bytes) {
-  if (budget.available() <= reserved_bytes && has_read_slots_) evict(true);
+  if (budget.available() <= reserved_bytes && has_read_slots_) evict({.read_parts = true});
   return budget.available() > reserved_bytes;
 }
 
@@ -157,22 +161,29 @@ void TierCache::decode_blocks(const std::vector<storage::TierEntry>& entries, Sh
   });
 }
 
-void TierCache::evict(bool is_memory_scarce) {
-  if (is_memory_scarce) has_read_slots_ = false;
+void TierCache::evict(Eviction eviction) {
+  if (eviction.read_parts) has_read_slots_ = false;
   std::erase_if(slots_, [&](const auto& each) {
     const Slot& slot = each.second;
-    const Duration age = io_.now() - slot.loaded_at;
+    const Duration age = io_.now() - slot.used_at;
     if (std::holds_alternative<std::monostate>(slot.content)) return false;
     if (std::holds_alternative<Error>(slot.content)) return age >= kFailedLoadTime;
-    return age >= kCachedTimeMax || (is_memory_scarce && (slot.is_read || age >= kCachedTimeMin));
+    const bool is_needed = std::holds_alternative<BlockPtr>(slot.content) ? eviction.idle_blocks
+                                                                          : eviction.idle_indexes;
+    return age >= (is_needed ? kCachedTimeMin : kCachedTimeMax) ||
+           (eviction.read_parts && slot.is_read);
   });
 }
 
-/// Other shards may need the memory too.
+/// Other shards may need the memory too. Read-ahead stops at three quarters of the budget, so its
+/// blocks are evicted only for readers that wait.
 void TierCache::on_tick() {
   if (!memory_) return;
-  evict(memory_->blocks->available() <= memory_->blocks->limit() / 4 ||
-        memory_->indexes->available() <= memory_->indexes->limit() / 2);
+  const MemoryBudget& blocks = *memory_->blocks;
+  const bool lacks_indexes = memory_->indexes->available() <= memory_->indexes->limit() / 2;
+  evict({.read_parts = lacks_indexes || blocks.available() <= blocks.limit() / 4,
+         .idle_indexes = lacks_indexes,
+         .idle_blocks = blocks.available() == 0});
   if (without_memory_.empty() || loads_ >= kRemoteLoadsMax) return;
   ++wake_count_;
   for (const TopicPartitionId& id : std::exchange(without_memory_, {})) io_.wake(id);

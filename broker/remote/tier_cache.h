@@ -36,6 +36,7 @@ class TierCache {
   std::size_t mark_read(const storage::TierEntry& entry);
 
   void on_tick();
+  [[nodiscard]] MonotonicTime now() const { return io_.now(); }
   /// Grows whenever partitions are woken.
   [[nodiscard]] std::uint64_t wake_count() const { return wake_count_; }
 
@@ -46,9 +47,16 @@ class TierCache {
         content;  // the first while it is loaded
     MemoryCharge charge;
     std::set<TopicPartitionId> waiting;
-    MonotonicTime loaded_at;
+    MonotonicTime used_at;
     std::size_t depth = 1;
     bool is_read = false;
+  };
+
+  /// What is evicted in addition to the parts that nobody has used for long.
+  struct Eviction {
+    bool read_parts = false;
+    bool idle_indexes = false;
+    bool idle_blocks = false;
   };
 
   static Key key_of(const storage::TierEntry& entry) { return {entry.name, entry.position}; }
@@ -62,7 +70,7 @@ class TierCache {
   void decode_blocks(const std::vector<storage::TierEntry>& entries, SharedBytes stored);
   template <class Value>
   void finish(const storage::TierEntry& entry, Result<Value> value);
-  void evict(bool is_memory_scarce);
+  void evict(Eviction eviction);
 
   TierIo& io_;
   const std::optional<TierMemory> memory_;

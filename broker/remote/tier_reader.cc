@@ -14,11 +14,15 @@ namespace {
 constexpr std::size_t kReadAheadDepthMax = 8;
 constexpr std::size_t kReadAheadRequests = 7;
 constexpr std::size_t kUsualBlockBytes = 1 << 20;
+/// The blocks that are read ahead last the reader for about this time, well within that of the
+/// cache.
+constexpr Duration kReadAheadTime = std::chrono::seconds(4);
+constexpr std::size_t kPacesMax = 16'384;
 
 }  // namespace
 
 storage::TierEntry manifest_entry(const controller::TierState& state) {
-  return {storage::TierPart::kManifest, state.manifest, 0,
+  return {storage::TierPart::kManifest, state.manifest, state.manifest_position,
           state.manifest_bytes,         state.start,    state.end};
 }
 
@@ -29,6 +33,8 @@ controller::TierState with_manifest(controller::TierState state, const storage::
   state.last_epoch = manifest.end_state.epochs.latest();
   state.manifest = entry.name;
   state.manifest_bytes = entry.stored_bytes;
+  state.manifest_position = static_cast<std::uint32_t>(entry.position);
+  state.youngest_time = storage::summarize(entry.kind, manifest.entries).youngest_time;
   return state;
 }
 
@@ -65,16 +71,29 @@ Result<TierReader::Records> TierReader::read(const controller::TierState& state,
   ASSIGN_OR_RETURN(const TierCache::BlockPtr block, cache_.block(plan.id, entry));
   Records records{storage::read_block(*block, plan), {}};
   records.aborted = storage::aborted_in(block->aborted, records.read);
-  if (records.read.next == entry.end)
-    read_ahead(plan.id, state, entry.end, local_start,
-               std::min(2 * cache_.mark_read(entry), kReadAheadDepthMax));
+  if (records.read.next < entry.end) return records;
+  const std::size_t depth = std::min(2 * cache_.mark_read(entry), kReadAheadDepthMax);
+  const std::size_t window =
+      std::min(depth * std::min(depth - 1, kReadAheadRequests),
+               static_cast<std::size_t>(kReadAheadTime / update_pace(plan.id, entry)));
+  read_ahead(plan.id, state, {entry.end, local_start, std::min(depth, window), window});
   return records;
 }
 
+Duration TierReader::update_pace(const TopicPartitionId& id, const storage::TierEntry& block) {
+  Pace pace{cache_.now(), Duration(0)};
+  if (const auto previous = paces_.extract({id, block.begin}))
+    pace.block_time =
+        (previous.mapped().block_time + (cache_.now() - previous.mapped().read_at)) / 2;
+  if (paces_.size() >= kPacesMax) paces_.clear();
+  paces_[{id, block.end}] = pace;
+  return std::max<Duration>(pace.block_time, std::chrono::milliseconds(1));
+}
+
 void TierReader::read_ahead(const TopicPartitionId& id, const controller::TierState& state,
-                            Offset from, Offset limit, std::size_t depth) {
+                            ReadAhead range) {
+  auto& [from, limit, depth, window] = range;
   const auto is_cached = [this](const storage::TierEntry& each) { return cache_.contains(each); };
-  const std::size_t window = depth * std::min(depth - 1, kReadAheadRequests);
   for (std::size_t ahead = 0; ahead < window && from < limit;) {
     const auto entry = footer_entry_for(id, state, from);
     if (!entry) return;

@@ -43,17 +43,31 @@ class TierReader {
   [[nodiscard]] std::uint64_t wake_count() const { return cache_.wake_count(); }
 
  private:
+  struct ReadAhead {
+    Offset from;
+    Offset limit;
+    std::size_t depth = 0;   // the blocks in one GET
+    std::size_t window = 0;  // the blocks in all
+  };
+  struct Pace {
+    MonotonicTime read_at;
+    Duration block_time;  // smoothed
+  };
+
   Result<storage::TierEntry> manifest_for(const TopicPartitionId& id,
                                           const controller::TierState& state, Offset offset);
   Result<storage::TierEntry> footer_entry_for(const TopicPartitionId& id,
                                               const controller::TierState& state, Offset offset);
-  void read_ahead(const TopicPartitionId& id, const controller::TierState& state, Offset from,
-                  Offset limit, std::size_t depth);
+  /// Notes that a reader has finished the block. Returns the time that it takes for one.
+  Duration update_pace(const TopicPartitionId& id, const storage::TierEntry& block);
+  void read_ahead(const TopicPartitionId& id, const controller::TierState& state, ReadAhead range);
 
   TierCache& cache_;
   /// Readers keep using a cached manifest. A busy partition may get new ones faster than they can
   /// be loaded.
   std::map<TopicPartitionId, storage::TierEntry> manifests_;
+  /// The readers, by the offset of their next block.
+  std::map<std::pair<TopicPartitionId, Offset>, Pace> paces_;
 };
 
 }  // namespace millrace::broker

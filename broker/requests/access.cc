@@ -4,6 +4,19 @@
 
 namespace millrace::broker {
 
+bool Access::is_denied_on_topic(Operation operation, std::string_view name) const {
+  if (authorizer_ == nullptr) return false;
+  const AclDecision decision =
+      authorizer_->decide(call_.context, operation, ResourceType::kTopic, name);
+  return !decision.is_allowed && decision.by == controller::DecidedBy::kAcl &&
+         !audited(operation, ResourceType::kTopic, name, decision);
+}
+
+void Access::audit_action(Operation operation, std::string resource, std::string action) const {
+  if (authorizer_ != nullptr && trail_ != nullptr)
+    trail_->add_action(call_, operation, std::move(resource), std::move(action));
+}
+
 bool Access::audited(Operation operation, ResourceType type, std::string_view name,
                      const AclDecision& decision) const {
   if (trail_ != nullptr) trail_->add_decision(call_, operation, type, name, decision);

@@ -38,6 +38,10 @@ class Access {
   /// Returns whether the operation is allowed on the cluster or on this topic. Used for Create and
   /// Delete, where permission on the cluster applies to every topic.
   [[nodiscard]] bool cluster_or_topic(Operation operation, std::string_view name) const;
+  /// Whether an ACL denies the operation, for requests that need no ACL to allow it.
+  [[nodiscard]] bool is_denied_on_topic(Operation operation, std::string_view name) const;
+  /// Reports what a request does that a permission on the cluster has allowed.
+  void audit_action(Operation operation, std::string resource, std::string action) const;
   /// Whether the operation is allowed on at least one topic, which need not exist.
   [[nodiscard]] bool any_topic(Operation operation) const;
 

@@ -39,6 +39,13 @@ void AuditTrail::add_decision(const Call& call, Operation operation, ResourceTyp
   if (reports_.empty() || reports_.back() != report) reports_.push_back(std::move(report));
 }
 
+void AuditTrail::add_action(const Call& call, Operation operation, std::string resource,
+                            std::string action) {
+  reports_.push_back(
+      make_audit_report(AuditReport::Kind::kChange, call, operation, std::move(resource)));
+  reports_.back().rule = "Alter on the cluster allows " + std::move(action);
+}
+
 void AuditTrail::add_access_change(const Call& call, Operation operation, std::string what) {
   reports_.push_back(
       make_audit_report(AuditReport::Kind::kAccessChange, call, operation, std::move(what)));

@@ -23,6 +23,8 @@ class AuditTrail {
   /// Reports denials and allowed changes. Allowed reads and writes of records are not reported.
   void add_decision(const Call& call, Operation operation, ResourceType type, std::string_view name,
                     const AclDecision& decision);
+  /// Reports one effect of an allowed request, with the command that has it in place of the rule.
+  void add_action(const Call& call, Operation operation, std::string resource, std::string action);
   /// Reports a change of an ACL or a user. Called when the change is submitted, because the client
   /// may disconnect before the result is known.
   void add_access_change(const Call& call, Operation operation, std::string what);

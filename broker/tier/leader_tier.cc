@@ -16,9 +16,10 @@ void LeaderTier::advance(bool can_use_store) {
   repaired_ = repair_ ? repair_->advance() : std::nullopt;
   if (!state) return uploader_.reset();
   maybe_restore_markers(context_, partition_);
-  maybe_summarize();
   if (!uploader_) uploader_.emplace(context_, replica_);
+  maybe_summarize();
   uploader_->advance();
+  tail_.advance();
 }
 
 void LeaderTier::maybe_summarize() {
@@ -27,11 +28,13 @@ void LeaderTier::maybe_summarize() {
   if (tier.state->is_empty()) {
     tier.summaries.clear();
     tier.epochs = {};
+    uploader_->merge().on_entries({});
   } else {
     const auto manifest = context_.cache.index(replica_.id, manifest_entry(*tier.state));
     const auto entries = context_.reader.live_entries(replica_.id, *tier.state);
     if (!manifest || !entries) return;
     tier.summaries = storage::coarse_summaries(*entries);
+    uploader_->merge().on_entries(*entries);
     tier.epochs = (*manifest)->end_state.epochs;
     tier.copied_at = (*manifest)->end_state.copied_at;
     tier.copied_reason_end = (*manifest)->end_state.compaction.reason_end;
@@ -40,8 +43,23 @@ void LeaderTier::maybe_summarize() {
   partition_.leader()->apply_retention();  // the summaries at the start may be finer now
 }
 
-PartitionUploader* LeaderTier::due_uploader() {
-  return uploader_ && uploader_->wants_to_upload() ? &*uploader_ : nullptr;
+bool LeaderTier::has_due_upload() const {
+  return uploader_ && (uploader_->is_due() || tail_.is_due());
+}
+
+void LeaderTier::start_upload() {
+  tail_.is_due() ? tail_.upload_next() : uploader_->upload_next();
+}
+
+/// The summaries of the committed state give the same sum, so one commit is usually enough.
+std::uint64_t LeaderTier::record_bytes_from(Offset start) const {
+  const std::uint64_t added = uploader_->uncommitted_bytes();
+  if (summarized_version_ != replica_.tier.state->version)
+    return replica_.tier.state->record_bytes + added;
+  std::uint64_t bytes = added;
+  for (const storage::SegmentSummary& each : replica_.tier.summaries)
+    bytes += each.end_offset > start ? each.bytes : 0;
+  return bytes;
 }
 
 /// Without a tier, a replica's log start is what clients see. So no replica may have deleted too
@@ -77,6 +95,12 @@ std::optional<controller::TierState> LeaderTier::wanted_state() const {
   next.is_trimmed =
       !next.is_empty() && ((current && current->is_trimmed) || config.has_local_retention() ||
                            (replica_.has_remote_records() && !config.needs_local_records));
+  if (!context_.has_shared_tiers()) {
+    next.youngest_time = kNoTimestamp;
+  } else if (current) {
+    next.record_bytes = next.is_empty() ? 0 : record_bytes_from(next.start);
+    next.tail = tail_.tail_of(next);
+  }
   next.version = current ? current->version : kNoOffset;
   return next;
 }
@@ -85,10 +109,11 @@ std::optional<controller::TierCommit> LeaderTier::wanted_commit() const {
   const std::optional<controller::TierState>& current = replica_.tier.state;
   std::optional<controller::TierState> next = wanted_state();
   if (next == current) return std::nullopt;
-  return controller::TierCommit{{replica_.id, std::move(next)},
-                                epoch_,
-                                current ? current->version : kNoOffset,
-                                uploader_ ? uploader_->oldest_round() : 0};
+  return controller::TierCommit{
+      {replica_.id, std::move(next)},
+      epoch_,
+      current ? current->version : kNoOffset,
+      uploader_ ? std::min(uploader_->oldest_round(), tail_.oldest_round()) : 0};
 }
 
 }  // namespace millrace::broker

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "broker/tier/deletion_tail.h"
 #include "broker/tier/partition_uploader.h"
 #include "broker/tier/tier_repair.h"
 
@@ -18,8 +19,9 @@ class LeaderTier {
   [[nodiscard]] LeaderEpoch epoch() const { return epoch_; }
   /// To be called before the other functions.
   void advance(bool can_use_store);
-  /// Returns null unless a data object is due.
-  [[nodiscard]] PartitionUploader* due_uploader();
+  [[nodiscard]] bool has_due_upload() const;
+  /// Requires: has_due_upload(), and the node has memory for uploads.
+  void start_upload();
   /// Returns nothing if the committed state is the wanted one.
   [[nodiscard]] std::optional<controller::TierCommit> wanted_commit() const;
 
@@ -27,12 +29,14 @@ class LeaderTier {
   void maybe_summarize();
   [[nodiscard]] std::optional<controller::TierState> wanted_state() const;
   [[nodiscard]] bool is_tier_unneeded() const;
+  [[nodiscard]] std::uint64_t record_bytes_from(Offset start) const;
 
   TierContext& context_;
   Partition& partition_;
   LocalReplica& replica_;
   const LeaderEpoch epoch_;
   std::optional<PartitionUploader> uploader_;
+  DeletionTail tail_{context_, replica_};
   std::unique_ptr<TierRepair> repair_;
   std::optional<controller::TierState> repaired_;
   Offset summarized_version_ = kNoOffset;

@@ -6,7 +6,7 @@ namespace millrace::broker {
 
 namespace {
 
-constexpr Duration kStoreCheckTimeout = std::chrono::seconds(10);
+constexpr Duration kStoreCheckTimeout = std::chrono::seconds(8);
 
 std::string store_content(const Uuid& store) {
   return "Millrace store " + store.to_string() + "\n";
@@ -14,8 +14,35 @@ std::string store_content(const Uuid& store) {
 
 }  // namespace
 
+storage::ObjectRequest store_request(const Uuid& store) {
+  return {.name = storage::store_object_name(store),
+          .bytes = store_content(store).size(),
+          .timeout = kStoreCheckTimeout};
+}
+
+tl::unexpected<Error> unusable_store(const Error& error) {
+  const char* const advice = error.code == ErrorCode::kNotFound
+                                 ? ", or run millrace backup reset if the bucket's objects are lost"
+                                 : "";
+  return fail(
+      error.code,
+      std::string("this node cannot use the cluster's bucket; check its millrace.s3 settings") +
+          advice + ": " + error.message);
+}
+
 void StoreCheck::advance(bool may_create) {
-  if (is_in_flight_ || context_.can_use_store() || !backoff_.is_over(context_)) return;
+  if (is_in_flight_) return;
+  if (std::exchange(seen_store_, context_.store()) != context_.store()) {
+    backoff_ = {};
+    context_.store_error.reset();
+  }
+  const std::int64_t round = context_.backup_status().round;
+  const bool is_new_round = std::exchange(checked_round_, round) != round;
+  if (context_.can_use_store()) {
+    if (is_new_round) read_again();
+    return;
+  }
+  if (!backoff_.is_over(context_)) return;
   if (!context_.shard.config.tier)
     return on_failure({ErrorCode::kInvalidConfig,
                        "this node has no bucket; set millrace.s3.url as on the other nodes"});
@@ -39,13 +66,53 @@ void StoreCheck::advance(bool may_create) {
 void StoreCheck::create() {
   if (created_.is_zero()) created_ = Uuid::random(context_.random);
   is_in_flight_ = true;
+  // S3 checks the permission also for an object that does not exist.
+  context_.io.send(
+      scope_,
+      {.operation = storage::ObjectOperation::kDelete,
+       .name = created_.to_string() + "/probe",
+       .timeout = kStoreCheckTimeout},
+      [this](const auto& response) { response ? put() : on_failure(response.error()); });
+}
+
+void StoreCheck::put() {
   context_.io.send(
       scope_,
       {.operation = storage::ObjectOperation::kPut,
        .name = storage::store_object_name(created_),
        .body = BytesChain(SharedBytes::copy_of(as_bytes(store_content(created_)))),
        .timeout = kStoreCheckTimeout},
-      [this](const auto& response) { response ? read(created_) : on_failure(response.error()); });
+      [this](const auto& response) { response ? list() : on_failure(response.error()); });
+}
+
+void StoreCheck::list() {
+  const std::string name = storage::store_object_name(created_);
+  const auto done = [this, name](const Result<storage::ObjectResponse>& response) {
+    if (response && !response->objects.empty()) return read(created_);
+    if (!response && response.error().code != ErrorCode::kNotFound)
+      return on_failure(response.error());
+    on_failure(
+        {ErrorCode::kInvalidConfig,
+         "a listing lacks the object " + name +
+             ", which was just stored, so no backup could be restored; if millrace.s3.endpoint has "
+             "the "
+             "bucket in its host name, remove it there, and set millrace.s3.addressing=virtual"});
+  };
+  context_.io.send(
+      scope_,
+      {.operation = storage::ObjectOperation::kList, .name = name, .timeout = kStoreCheckTimeout},
+      done);
+}
+
+/// Only a definite response ends the use of the store.
+void StoreCheck::read_again() {
+  is_in_flight_ = true;
+  context_.io.send(scope_, store_request(context_.store()), [this](const auto& response) {
+    is_in_flight_ = false;
+    if (response || response.error().code != ErrorCode::kNotFound) return;
+    context_.readable_store = {};
+    on_failure(response.error());
+  });
 }
 
 void StoreCheck::read(const Uuid& store) {
@@ -59,9 +126,9 @@ void StoreCheck::read(const Uuid& store) {
     context_.readable_store = store;
     context_.store_error.reset();
   };
-  context_.io.send(
-      scope_, {.name = name, .bytes = store_content(store).size(), .timeout = kStoreCheckTimeout},
-      done);
+  storage::ObjectRequest request = store_request(store);
+  if (store == created_) request.position = 0;  // reads of records have a range
+  context_.io.send(scope_, std::move(request), done);
 }
 
 void StoreCheck::on_failure(const Error& error) {

@@ -4,10 +4,15 @@
 #include "broker/partition/partition_host.h"
 #include "broker/remote/tier_reader.h"
 #include "broker/shard_context.h"
+#include "broker/tier/shared_uploads.h"
 #include "broker/tier/tier_requests.h"
+#include "storage/tier/manifest.h"
 #include "storage/tier/object_names.h"
 
 namespace millrace::broker {
+
+/// The most data objects of a node that are not committed yet.
+inline constexpr std::size_t kUncommittedObjectsOfNodeMax = 256;
 
 /// What the parts of a TierHost and a BackupHost share.
 struct TierContext {
@@ -18,7 +23,14 @@ struct TierContext {
   TierCache cache{io, shard.config.tier};
   TierReader reader{cache};
   TierRequests requests{shard, io};
-  Duration upload_interval{0};  // millrace.tier.upload.interval.ms
+  SharedUploads shared_uploads{io, shard.config.tier};
+  Duration upload_interval{0};    // millrace.tier.upload.interval.ms
+  std::int64_t sweep_rounds = 0;  // see BackupSchedule
+  /// When that interval has last made a quiet partition upload. Others join it, so that they share
+  /// objects from then on.
+  std::optional<MonotonicTime> last_timed_upload{};
+  /// Each running TierMerge holds a copy.
+  std::shared_ptr<const bool> merge_turns = std::make_shared<const bool>(true);
   /// The store that the StoreCheck has read, or zero. It may not be the cluster's yet.
   Uuid readable_store{};
   std::optional<Error> store_error{};  // of its last attempt
@@ -33,6 +45,9 @@ struct TierContext {
     return !readable_store.is_zero() && readable_store == store();
   }
   [[nodiscard]] const controller::MetadataImage& image() const { return shard.metadata.image(); }
+  [[nodiscard]] bool has_shared_tiers() const {
+    return image().version_level() >= controller::kSharedTierVersion;
+  }
   [[nodiscard]] const controller::BackupStatus& backup_status() const {
     return image().backups().status();
   }
@@ -40,6 +55,11 @@ struct TierContext {
     return {std::move(prefix), backup_status().round, random};
   }
 };
+
+/// Stores the pages and then the manifest. `done` gets the manifest back, without its requests.
+void put_manifest(TierContext& context, const CallbackScope& scope,
+                  storage::EncodedManifest manifest,
+                  std::function<void(Result<storage::EncodedManifest>)> done);
 
 /// The pause after a failure that the S3 client has not overcome. It doubles up to 30 s.
 class TierBackoff {

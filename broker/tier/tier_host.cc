@@ -1,6 +1,7 @@
 #include "broker/tier/tier_host.h"
 
 #include "broker/tier/tier_restart.h"
+#include "controller/metadata/backup_schedule.h"
 #include "health/node_health.h"
 
 namespace millrace::broker {
@@ -29,7 +30,7 @@ void TierHost::on_metadata(const HostedPartitions& hosted,
   context_.requests.on_metadata();
 }
 
-/// Only the backup before a deletion names single topics.
+/// Only the backup before a deletion names single topics. It repeats its request while it runs.
 void TierHost::take_upload_requests() {
   constexpr Duration kDeletionTimeMax = std::chrono::seconds(10);
   const controller::BackupStatus& status = context_.backup_status();
@@ -40,8 +41,10 @@ void TierHost::take_upload_requests() {
     next_second_ = context_.now();
     for (auto next = tiered_.lower_bound({topic, PartitionIndex(0)});
          next != tiered_.end() && next->first.topic_id == topic; ++next) {
-      if (Partition* const partition = context_.partitions.find(next->first))
-        partition->replica().awaits_deletion_until = context_.now() + kDeletionTimeMax;
+      Partition* const partition = context_.partitions.find(next->first);
+      if (partition == nullptr) continue;
+      partition->replica().awaits_deletion_until = context_.now() + kDeletionTimeMax;
+      partition->replica().uploads_tail = context_.has_shared_tiers();
     }
   }
 }
@@ -50,6 +53,7 @@ void TierHost::take_settings() {
   const Settings& settings = context_.shard.metadata.settings();
   context_.upload_interval =
       std::chrono::milliseconds(settings.get_long("millrace.tier.upload.interval.ms"));
+  context_.sweep_rounds = controller::BackupSchedule(settings).sweep_rounds();
   if (const std::optional<TierMemory>& shared = context_.shard.config.tier) {
     shared->copy_rate->set_limit(settings.get_long("remote.log.manager.copy.max.bytes.per.second"));
     shared->fetch_rate->set_limit(
@@ -139,7 +143,7 @@ LeaderTier* TierHost::advance(const TopicPartitionId& id) {
   if (tiered.restart.advance(context_, *partition)) downloading_.insert(id);
   if (!tiered.leader) return nullptr;
   tiered.leader->advance(context_.can_use_store());
-  if (context_.can_use_store() && tiered.leader->due_uploader() != nullptr &&
+  if (context_.can_use_store() && tiered.leader->has_due_upload() &&
       !std::exchange(tiered.is_queued, true))
     upload_queue_.push_back(id);
   if (tiered.leader->wanted_commit()) uncommitted_.insert(id);
@@ -166,9 +170,14 @@ void TierHost::start_uploads() {
     if (!tiered_.contains(id) || !tiered_.at(id).is_queued) continue;
     LeaderTier* const leader = advance(id);
     if (tiered_.contains(id)) tiered_.at(id).is_queued = false;
-    if (PartitionUploader* const uploader = leader != nullptr ? leader->due_uploader() : nullptr)
-      uploader->upload_next();
+    if (leader != nullptr && leader->has_due_upload()) leader->start_upload();
+    if (context_.shared_uploads.is_full()) upload_shared_object();
   }
+  if (context_.shared_uploads.is_due() && context_.can_use_store()) upload_shared_object();
+}
+
+void TierHost::upload_shared_object() {
+  context_.shared_uploads.upload(context_.names(storage::shared_prefix(context_.store())));
 }
 
 void TierHost::maybe_commit() {
@@ -201,7 +210,8 @@ void TierHost::add_findings(health::NodeCondition& condition) const {
   condition.findings.push_back(
       {"wrong_bucket",
        "its bucket lacks this cluster's objects, so it keeps all records on disk; "
-       "set millrace.s3.url as on the other nodes, and restart it"});
+       "set millrace.s3.url as on the other nodes, and restart it; if the objects are lost, run "
+       "millrace backup reset"});
 }
 
 /// The first shard reports the budgets that all share.

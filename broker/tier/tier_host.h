@@ -45,6 +45,7 @@ class TierHost {
   [[nodiscard]] bool needs_store() const;
   void on_second();
   void start_uploads();
+  void upload_shared_object();
   void maybe_commit();
 
   TierContext context_;

@@ -11,9 +11,14 @@ std::optional<controller::TierState> TierRepair::advance() {
   if (is_listing_ || !backoff_.is_over(context_)) return std::nullopt;
   if (!is_listed_) {
     // The cluster may have left the store that has the lost uploads.
-    stores_ = {context_.store()};
+    std::vector<Uuid> stores{context_.store()};
     for (const auto& [store, adopted_at] : context_.backup_status().other_stores)
-      stores_.push_back(store);
+      stores.push_back(store);
+    folders_.clear();
+    for (const Uuid& store : stores) {
+      folders_.push_back(storage::partition_prefix(store, replica_.id));
+      folders_.push_back(storage::shared_prefix(store));
+    }
     list("");
     return std::nullopt;
   }
@@ -37,34 +42,67 @@ void TierRepair::list(std::string page_token) {
   is_listing_ = true;
   context_.io.send(scope_,
                    {.operation = storage::ObjectOperation::kList,
-                    .name = storage::partition_prefix(stores_.back(), replica_.id),
+                    .name = folders_.back(),
                     .page_token = std::move(page_token)},
                    [this](const auto& response) {
                      response ? on_listed(*response) : on_failure(response.error());
                    });
 }
 
+void TierRepair::consider(const storage::TierEntry& manifest) {
+  if (manifest.end >= replica_.log->log_start() && (!manifest_ || manifest.end < manifest_->end))
+    manifest_ = manifest;
+}
+
+/// The lost commits have followed the last one that the metadata has.
+std::int64_t TierRepair::first_lost_round() const {
+  const controller::TierState& state = *replica_.tier.state;
+  const auto name = storage::parse_object_name(state.manifest);
+  const std::int64_t round = context_.backup_status().round;
+  // A restored manifest has a round of another cluster.
+  return name && name->round <= round ? name->round : 0;
+}
+
 void TierRepair::on_listed(const storage::ObjectResponse& response) {
+  const std::int64_t first_round = first_lost_round();
   for (const storage::ListedObject& object : response.objects) {
     const auto name = storage::parse_object_name(object.name);
-    if (!name || name->kind != storage::TierPart::kManifest) continue;
+    if (!name) continue;
     const Offset end(name->number);
-    if (end < replica_.log->log_start() || object.bytes > storage::kTierIndexBytesMax ||
-        (manifest_ && manifest_->end <= end))
+    if (name->kind == storage::TierPart::kManifest && object.bytes <= storage::kTierIndexBytesMax)
+      consider({name->kind, object.name, 0, static_cast<std::uint32_t>(object.bytes), end, end});
+    if (!folders_.back().ends_with("/shared/") || name->round < first_round ||
+        std::cmp_greater(name->number, storage::kSharedPartitionsMax))
       continue;
-    manifest_ = {storage::TierPart::kManifest,
-                 object.name,
-                 0,
-                 static_cast<std::uint32_t>(object.bytes),
-                 end,
-                 end};
+    directories_.emplace(
+        name->round, storage::directory_entry(object.name, static_cast<std::size_t>(name->number)));
+    if (directories_.size() > kSearchedDirectoriesMax) directories_.erase(directories_.begin());
   }
   if (!response.next_page_token.empty()) return list(response.next_page_token);
-  stores_.pop_back();
-  if (!stores_.empty()) return list("");
-  is_listing_ = false;
-  is_listed_ = true;
-  context_.io.wake(replica_.id);
+  folders_.pop_back();
+  folders_.empty() ? read_next_directory() : list("");
+}
+
+/// The newest first, because the lost commits were the last ones.
+void TierRepair::read_next_directory() {
+  if (manifest_ || directories_.empty()) {
+    directories_.clear();
+    is_listing_ = false;
+    is_listed_ = true;
+    return context_.io.wake(replica_.id);
+  }
+  const storage::TierEntry directory = directories_.extract(std::prev(directories_.end())).mapped();
+  const auto done = [this, directory](const Result<storage::ObjectResponse>& response) {
+    if (!response && response.error().code == ErrorCode::kNotFound)
+      return read_next_directory();  // swept
+    if (!response) return on_failure(response.error());
+    const auto manifests = storage::find_shared_manifests(response->body, directory, replica_.id);
+    if (!manifests) return on_failure(manifests.error());
+    for (const storage::TierEntry& manifest : *manifests) consider(manifest);
+    read_next_directory();
+  };
+  context_.io.send(scope_, {.name = directory.name, .position = 0, .bytes = directory.stored_bytes},
+                   done);
 }
 
 void TierRepair::on_failure(const Error& error) {
@@ -73,6 +111,7 @@ void TierRepair::on_failure(const Error& error) {
                                               replica_.id.partition.value(), error.message)});
   is_listing_ = is_listed_ = false;
   manifest_.reset();
+  directories_.clear();
   backoff_.on_failure(context_);
 }
 

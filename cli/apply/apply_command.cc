@@ -6,6 +6,7 @@
 
 #include "cli/apply/plan_diff.h"
 #include "cli/apply/plan_requests.h"
+#include "cli/backup/backup_before_loss.h"
 #include "cli/commands/commands.h"
 #include "cli/confirmation.h"
 #include "cli/output/table.h"
@@ -132,6 +133,11 @@ class ApplyRun {
   }
 
   Outcome execute(const ApplyPlan& plan) {
+    std::vector<std::string> shortened;
+    for (const DiffRow& row : diff_rows(plan)) {
+      if (row.deletes_records) shortened.push_back(row.name);
+    }
+    if (!shortened.empty()) back_up_before_loss(context_, client_, shortened);
     Outcome outcome;
     outcome.errors = execute_plan(client_, plan);
     if (!outcome.errors.empty()) {

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include "cli/backup/backup_requests.h"
+#include "cli/backup/tier_view.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
 #include "cli/commands/topic_choice.h"
@@ -17,8 +18,13 @@ Shape backup_shape() {
   return {.fields = {{"time", FieldType::kString, "when its metadata was read; a value for --at"},
                      {"kind", FieldType::kString,
                       "complete, partial, or deletion (made before a topic was deleted)"},
-                     {"store", FieldType::kString, "the cluster's folder in the bucket"}},
-          .columns = {{"TIME", "time"}, {"KIND", "kind"}, {"STORE", "store"}},
+                     {"store", FieldType::kString, "the cluster's folder in the bucket"},
+                     {"deleted_topics", FieldType::kString,
+                      "for a deletion: the first 16 topics, with commas", true}},
+          .columns = {{"TIME", "time"},
+                      {"KIND", "kind"},
+                      {"STORE", "store"},
+                      {"DELETED", "deleted_topics"}},
           .name = "time"};
 }
 
@@ -29,7 +35,12 @@ Answer<Outcome> request_backups(Context& context, BackupAction action,
   Outcome outcome;
   for (const auto& backup : response.backups)
     outcome.items.push_back(
-        {{"time", moment_json(backup.time_ms)}, {"kind", backup.kind}, {"store", backup.store}});
+        {{"time", moment_json(backup.time_ms)},
+         {"kind", backup.kind},
+         {"store", backup.store},
+         {"deleted_topics", backup.deleted_topics.empty()
+                                ? Json()
+                                : Json(fmt::format("{}", fmt::join(backup.deleted_topics, ",")))}});
   for (const std::string& gap : response.gaps)
     outcome.errors.push_back(
         {ExitCode::kFailed, "PARTIAL_BACKUP", "", "the backup is partial: " + gap, ""});
@@ -99,12 +110,12 @@ Answer<Outcome> enable_backups(Context& context) {
   const Invocation& invocation = context.invocation();
   CLI_LET(client, context.client());
   CLI_LET(metadata, named_topics(*client, invocation.arguments()));
-  // This tests the bucket before any setting changes.
-  CLI_TRY(request_backups(context,
-                          invocation.has("--dry-run") || find_backup_status(*client)
-                              ? BackupAction::kListStores
-                              : BackupAction::kBackUp,
-                          "cannot enable backups"));
+  // This tests the bucket before any setting changes. The first backup creates the store.
+  const bool only_checks = invocation.has("--dry-run") || find_backup_status(*client);
+  CLI_LET(test, backup_request(invocation,
+                               only_checks ? BackupAction::kListStores : BackupAction::kBackUp));
+  test.validate_only = only_checks;
+  CLI_TRY(send_backup_request(context, test, "cannot enable backups"));
   CLI_LET(node, client->any_node());
   Outcome outcome;
   if (invocation.arguments().empty()) {
@@ -138,7 +149,71 @@ Answer<Outcome> adopt_store(Context& context) {
   return outcome;
 }
 
+/// Prints the topics that have records only in the lost store.
+void warn_of_lost_records(Context& context, Client& client) {
+  const auto metadata = named_topics(client, {});
+  std::vector<std::string> names;
+  for (const auto& topic : metadata ? metadata->topics : decltype(metadata->topics)())
+    names.push_back(topic.name.value_or(""));
+  const auto configs = topic_configs(client, names, {"remote.storage.enable"});
+  if (!metadata || !configs) {
+    context.io().err << "warning: it is unknown which topics have records only in the bucket\n";
+    return;
+  }
+  const TierView tiers(client, *metadata, *configs);
+  for (const std::string& name : names) {
+    if (const std::int64_t count = tiers.offsets_only_in_bucket(name); count > 0)
+      context.io().err << fmt::format("warning: {} loses {} offsets that are on no leader's disk\n",
+                                      name, count);
+  }
+}
+
+Answer<Outcome> reset_store(Context& context) {
+  constexpr const char* kAttempted = "cannot begin a new store";
+  CLI_LET(request, backup_request(context.invocation(), BackupAction::kResetStore));
+  CLI_LET(client, context.client());
+  const bool is_dry = std::exchange(request.validate_only, true);
+  CLI_TRY(send_backup_request(context, request, kAttempted));
+  warn_of_lost_records(context, *client);
+  Outcome outcome;
+  if (is_dry) {
+    outcome.items.push_back({{"store", Json()}, {"result", "would reset"}});
+    return outcome;
+  }
+  CLI_TRY(confirm_deletion(context, "all backups", "and the records that are on no leader's disk"));
+  request.validate_only = false;
+  CLI_LET(response, send_backup_request(context, request, kAttempted));
+  outcome.items.push_back({{"store", response.store}, {"result", "reset"}});
+  outcome.notes.emplace_back(
+      "the leaders upload their records again; millrace backup now --wait 1h waits for that");
+  return outcome;
+}
+
 }  // namespace
+
+Command backup_reset_command() {
+  return {
+      .path = "backup reset",
+      .summary = "Start over in a bucket that lacks this cluster's objects",
+      .details =
+          "For a bucket that was lost or emptied, or after all nodes have got a new one. The "
+          "cluster "
+          "forgets its backups and the records that were only in the old bucket, takes a new "
+          "store, "
+          "and uploads what its disks have.",
+      .options = {yes_option(),
+                  {.names = "--dry-run",
+                   .text = "show which records would be lost, change nothing",
+                   .kind = ValueKind::kFlag}},
+      .shape = {.fields = {{"store", FieldType::kString, "id of the new store", true},
+                           {"result", FieldType::kString, "reset, or would reset"}},
+                .columns = {{"STORE", "store"}, {"RESULT", "result"}},
+                .name = "store"},
+      .examples = {{"millrace backup reset --dry-run", "what would be lost"},
+                   {"millrace backup reset", "asks first"}},
+      .answer = or_failed<reset_store>,
+  };
+}
 
 Command backup_enable_command() {
   return {

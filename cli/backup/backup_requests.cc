@@ -45,6 +45,7 @@ Answer<kafka::ManageBackupsRequest> backup_request(const Invocation& invocation,
   request.replaces = invocation.has("--replace");
   request.skips_offsets = invocation.has("--no-offsets");
   request.accepts_missing = invocation.has("--accept-missing");
+  request.accepts_loss = invocation.has("--accept-loss");
   request.reads_records = invocation.has("--records");
   request.is_drill = invocation.has("--drill");
   request.validate_only = invocation.has("--dry-run");
@@ -57,8 +58,8 @@ Answer<kafka::ManageBackupsResponse> send_backup_request(Context& context,
   using enum kafka::BackupAction;
   const auto action = static_cast<kafka::BackupAction>(request.action);
   const bool changes =
-      !request.validate_only &&
-      (action == kRestoreTopic || action == kRestoreCluster || action == kAdoptStore);
+      !request.validate_only && (action == kRestoreTopic || action == kRestoreCluster ||
+                                 action == kAdoptStore || action == kResetStore);
   CLI_LET(client, context.client());
   CLI_LET(node, client->any_node());
   CLI_LET(response, node->ask_long<kafka::ManageBackupsResponse>(

@@ -77,6 +77,8 @@ Answer<Outcome> verify_backup(Context& context) {
 
 Answer<Outcome> run_restore(Context& context, const kafka::ManageBackupsRequest& request,
                             const std::string& subject, const std::string& replaced) {
+  if (request.accepts_loss && !request.replaces)
+    return problem(usage_problem("--accept-loss", "--accept-loss needs --replace"));
   if (request.replaces && !request.validate_only)
     CLI_TRY(confirm_deletion(context, replaced, "with all records"));
   CLI_LET(response, send_backup_request(context, request, "cannot restore " + subject));
@@ -99,7 +101,9 @@ Answer<Outcome> restore_topic(Context& context) {
 
 Answer<Outcome> restore_cluster(Context& context) {
   CLI_LET(request, backup_request(context.invocation(), BackupAction::kRestoreCluster));
-  request.store = context.invocation().arguments().front();
+  const std::vector<std::string>& arguments = context.invocation().arguments();
+  request.store = arguments.front();
+  request.topics.assign(arguments.begin() + 1, arguments.end());
   CLI_LET(outcome,
           run_restore(context, request, "the cluster", "the existing topics that the backup has"));
   if (!request.validate_only)
@@ -113,14 +117,16 @@ std::vector<Option> restore_options(std::vector<Option> options) {
   const auto flag = [](const char* name, const char* text) {
     return Option{.names = name, .text = text, .kind = ValueKind::kFlag};
   };
-  options.insert(options.end(), {backup_time_option(),
-                                 flag("--replace", "delete an existing topic whose name is needed"),
-                                 flag("--no-offsets", "leave out the committed offsets of groups"),
-                                 flag("--accept-missing",
-                                      "also restore a topic that lacks objects; reads of their "
-                                      "records fail, and their partition may stay offline"),
-                                 flag("--dry-run", "show what would be restored, change nothing"),
-                                 yes_option(), backup_wait_option("1h")});
+  options.insert(
+      options.end(),
+      {backup_time_option(), flag("--replace", "delete an existing topic whose name is needed"),
+       flag("--accept-loss", "with --replace: also delete one that cannot be backed up first"),
+       flag("--no-offsets", "leave out the committed offsets of groups"),
+       flag("--accept-missing",
+            "also restore a topic that lacks objects; reads of their "
+            "records fail, and their partition may stay offline"),
+       flag("--dry-run", "show what would be restored, change nothing"), yes_option(),
+       backup_wait_option("1h")});
   return options;
 }
 
@@ -132,7 +138,7 @@ Command backup_verify_command() {
       .summary = "Check that the bucket has all that a restore needs",
       .details =
           "A node reads the newest backup, its offsets and its manifests from the bucket, and "
-          "checks that every data object exists.",
+          "checks that every data object exists, has its size, and is not archived.",
       .argument = {.name = "TOPIC",
                    .text = "topics to check; all if omitted",
                    .max = -1,
@@ -183,9 +189,10 @@ Command backup_restore_command() {
           "The new cluster needs the same millrace.s3.url, or a copy of the objects. After an "
           "interruption, repeat the command.",
       .argument = {.name = "STORE",
-                   .text = "the lost cluster, from millrace backup list --stores",
+                   .text = "the lost cluster, from millrace backup list --stores; names that "
+                           "follow choose its topics",
                    .min = 1,
-                   .max = 1},
+                   .max = -1},
       .options =
           restore_options({{.names = "--drill",
                             .text = "for a trial, also on fewer nodes: the old cluster keeps "
@@ -193,6 +200,8 @@ Command backup_restore_command() {
                             .kind = ValueKind::kFlag}}),
       .shape = restored_topic_shape("restored, or would restore"),
       .examples = {{"millrace backup restore q1Xw0dZbQ8uJ5mKc7RtA2g", "from the newest backup"},
+                   {"millrace backup restore q1Xw0dZbQ8uJ5mKc7RtA2g orders payments",
+                    "these topics first; a later command adds others"},
                    {"millrace backup restore q1Xw0dZbQ8uJ5mKc7RtA2g --drill",
                     "beside the running cluster"}},
       .answer = or_failed<restore_cluster>,

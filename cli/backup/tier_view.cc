@@ -48,22 +48,29 @@ void TierView::add_to(Json& topic) const {
   topic["backed_up_at"] = moment_json(backup_time_ms(name));
 }
 
+std::int64_t TierView::offsets_only_in_bucket(const std::string& topic) const {
+  std::int64_t count = 0;
+  for (auto next = local_starts_.lower_bound({topic, PartitionIndex(0)});
+       next != local_starts_.end() && next->first.first == topic; ++next) {
+    if (starts_.contains(next->first)) count += next->second - starts_.at(next->first);
+  }
+  return count;
+}
+
 std::optional<std::string> TierView::line(const std::string& topic) const {
   std::optional<std::int64_t> uploaded;
-  std::int64_t only_uploaded = 0;
   std::int64_t waiting = 0;
   for (auto next = uploaded_ends_.lower_bound({topic, PartitionIndex(0)});
        next != uploaded_ends_.end() && next->first.first == topic; ++next) {
     const auto& [id, end] = *next;
     if (!starts_.contains(id) || !local_starts_.contains(id) || !ends_.contains(id)) continue;
     uploaded = uploaded.value_or(0) + (end - starts_.at(id));
-    only_uploaded += local_starts_.at(id) - starts_.at(id);
     waiting += ends_.at(id) - end;
   }
   if (!uploaded) return std::nullopt;
   std::string text = fmt::format(
       "{}: {} offsets are in the bucket, {} of them only there, and {} are not uploaded", topic,
-      *uploaded, only_uploaded, waiting);
+      *uploaded, offsets_only_in_bucket(topic), waiting);
   if (status_ && backup_time_ms(topic) >= 0)
     text += fmt::format("; the cluster's newest complete backup is {} old",
                         age_text(std::chrono::milliseconds(status_->unprotected_ms)));

@@ -17,6 +17,7 @@ class TierView {
   void add_to(Json& topic) const;
   /// Returns the line to print below the table; nothing for a topic without a tier.
   [[nodiscard]] std::optional<std::string> line(const std::string& topic) const;
+  [[nodiscard]] std::int64_t offsets_only_in_bucket(const std::string& topic) const;
 
  private:
   [[nodiscard]] std::int64_t backup_time_ms(const std::string& topic) const;

@@ -43,6 +43,7 @@ Command backup_now_command();
 Command backup_list_command();
 Command backup_verify_command();
 Command backup_restore_command();
+Command backup_reset_command();
 Command tier_adopt_command();
 Command cluster_info_command();
 Command cluster_health_command();

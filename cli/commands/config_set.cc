@@ -5,6 +5,7 @@
 #include "base/settings/replica_selector.h"
 #include "base/settings/secrets.h"
 #include "base/settings/settings_table.h"
+#include "cli/backup/backup_before_loss.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
 #include "cli/commands/node_choice.h"
@@ -61,6 +62,7 @@ Answer<Outcome> apply_changes(Context& context, const std::vector<ConfigChange>&
   const ConfigResource altered =
       group || is_of_node ? described : ConfigResource{kBrokerResource, ""};
   if (!changes.front().value) CLI_TRY(check_unset_names(*node, described, changes));
+  if (!is_dry && !group) back_up_before_changes(context, *nodes.client, {described}, changes);
   CLI_TRY(change_configs(*node, altered, changes, is_dry));
   Outcome outcome;
   for (const auto& [name, value] : changes) {

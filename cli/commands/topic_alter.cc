@@ -5,6 +5,7 @@
 
 #include "base/settings/secrets.h"
 #include "base/settings/settings_table.h"
+#include "cli/backup/backup_before_loss.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_resource.h"
 #include "cli/commands/topic_choice.h"
@@ -175,6 +176,17 @@ void alter_factor(Context& context, Client& client, Outcome& outcome) {
   std::move(moves.errors.begin(), moves.errors.end(), std::back_inserter(outcome.errors));
 }
 
+void back_up_before_alteration(Context& context, Client& client) {
+  std::vector<ConfigResource> topics;
+  for (const std::string& name : context.invocation().arguments())
+    topics.push_back({kTopicResource, name});
+  const IncrementalAlterConfigsRequest request = config_request(context.invocation());
+  std::vector<ConfigChange> changes;
+  for (const auto& config : request.resources.front().configs)
+    changes.push_back({config.name, config.value});
+  back_up_before_changes(context, client, topics, changes);
+}
+
 Outcome alter_topics(Context& context) {
   const auto& invocation = context.invocation();
   const bool configs = invocation.has("--config") || invocation.has("--delete-config");
@@ -189,6 +201,11 @@ Outcome alter_topics(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   Outcome outcome;
+  if (configs && !invocation.has("--dry-run")) back_up_before_alteration(context, **client);
+  if (std::ranges::count(invocation.all("--delete-config"), "remote.storage.enable") > 0)
+    outcome.notes.emplace_back(
+        "warning: remote.storage.enable=true stays unless remote.log.delete.on.disable=true is "
+        "set");
   for (const auto& name : std::vector(invocation.arguments())) {
     context.set_arguments({name});
     if (configs) alter_configs(**client, invocation, outcome);

@@ -66,36 +66,48 @@ bool says_not_controller(const DeleteTopicsResponse& response) {
   });
 }
 
-/// In a cluster with backups, a user may expect that every deletion can be undone.
-void warn_of_missing_backups(Context& context, Client& client) {
-  std::vector<std::string> names =
-      topics_without_backup(find_backup_status(client).value_or(kafka::ManageBackupsResponse()));
-  std::erase_if(names, [&](const auto& name) {
-    return std::ranges::count(context.invocation().arguments(), name) == 0;
+/// In a cluster with backups, a user may expect that every deletion can be undone. Returns whether
+/// one of the topics gets a last backup.
+bool warn_of_missing_backups(Context& context, Client& client) {
+  auto status = find_backup_status(client).value_or(kafka::ManageBackupsResponse());
+  std::erase_if(status.topics, [&](const auto& topic) {
+    return std::ranges::count(context.invocation().arguments(), topic.name) == 0;
   });
+  const std::vector<std::string> names = topics_without_backup(status);
   if (!names.empty())
     context.io().err << fmt::format(
         "the records of these topics are not backed up, and cannot be restored: {}\n",
         fmt::join(names, ", "));
+  return names.size() < status.topics.size();
+}
+
+Answer<DeleteTopicsResponse> send_deletion(Client& client, const Invocation& invocation,
+                                           bool waits_for_backup) {
+  constexpr std::chrono::milliseconds kLastBackupTimeMax = std::chrono::hours(1);
+  const auto make = [&](std::int16_t version) {
+    return request_of(invocation, version >= 6,
+                      waits_for_backup ? static_cast<std::int32_t>(kLastBackupTimeMax.count())
+                                       : client.node_timeout_ms());
+  };
+  if (!waits_for_backup) return client.change<DeleteTopicsResponse>(make, says_not_controller);
+  CLI_LET(node, client.any_node());
+  return node->ask_long<DeleteTopicsResponse>(make, true, kLastBackupTimeMax);
 }
 
 Outcome delete_topics(Context& context) {
   auto client = context.client();
   if (!client) return Outcome::failed(client.error());
   const auto& invocation = context.invocation();
+  bool waits_for_backup = false;
   if (invocation.has("--yes") || invocation.has("--dry-run") || context.io().interactive) {
     if (const auto node = (*client)->any_node(); !node) return Outcome::failed(node.error());
-    warn_of_missing_backups(context, **client);
+    waits_for_backup = warn_of_missing_backups(context, **client);
   }
   if (invocation.has("--dry-run")) return dry_run(**client, invocation);
   const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));
   if (auto sure = confirm_deletion(context, names, "with all records"); !sure)
     return Outcome::failed(sure.error());
-  auto response = (*client)->change<DeleteTopicsResponse>(
-      [&](std::int16_t version) {
-        return request_of(invocation, version >= 6, (*client)->node_timeout_ms());
-      },
-      says_not_controller);
+  auto response = send_deletion(**client, invocation, waits_for_backup);
   if (!response) return Outcome::failed(response.error());
   Outcome outcome;
   for (const auto& result : response->responses) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "cli/backup/backup_before_loss.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
@@ -97,6 +98,7 @@ Answer<Outcome> delete_records(Context& context) {
   if (!is_dry)
     CLI_TRY(confirm_deletion(
         context, fmt::format("{} records of {}", records, invocation.arguments().front())));
+  if (!is_dry && records > 0) back_up_before_loss(context, *client, invocation.arguments());
   Outcome outcome;
   if (before.kind == OffsetSpec::Kind::kMoment)
     outcome.notes.push_back("records before " + moment_text(TimestampMs(before.value)));
@@ -124,7 +126,7 @@ Command topic_delete_records_command() {
       .summary = "Delete the oldest records of a topic",
       .details =
           "Advances the log start offset of the partitions, on all replicas and permanently. Asks "
-          "first on a terminal; elsewhere it needs --yes.",
+          "first on a terminal; elsewhere it needs --yes. A topic with backups gets one before.",
       .argument = {.name = "NAME", .text = "the topic", .min = 1, .max = 1, .is_topic = true},
       .options = {{.names = "--before",
                    .value = "OFFSET",

@@ -112,6 +112,32 @@ Status leave_store(const MetadataImage& image, const AlterBackups& command, Back
   return {};
 }
 
+/// Each leader then uploads its log again, and its TierRepair raises the log start offset to that
+/// log's start.
+Status reset_store(const MetadataImage& image, const AlterBackups& command, BackupStatus& status,
+                   MetadataTransaction& records) {
+  if (image.version_level() < kSharedTierVersion)
+    return fail(ErrorCode::kUnsupportedVersion, "a new store needs millrace.version 6");
+  RETURN_IF_ERROR(leave_store(image, command, status, records));
+  status.first_time = command.time;
+  status.complete_time = status.sweep_time = kNoTimestamp;
+  for (const auto& [id, tier] : image.tiers()) {
+    if (!tier.is_empty() || tier.tail)
+      records.emplace_back(TierRecord{
+          id, TierState{image.end_offset(), tier.start, tier.lowest_fetch_offset, tier.start}});
+  }
+  for (const auto& [number, backup] : image.backups().all())
+    records.emplace_back(BackupRecord{Backup{number}, true});
+  for (const auto& [partition, list] : image.backups().offset_lists())
+    records.emplace_back(BackupRecord{OffsetList{partition}, true});
+  for (const auto& [number, restore] : image.backups().restores()) {
+    if (!restore.is_imported())
+      records.emplace_back(
+          BackupRecord{Restore{number, restore.backup, restore.time, restore.topics}});
+  }
+  return {};
+}
+
 Status adopt_store(const MetadataImage& image, const Uuid& store, BackupStatus& status) {
   const auto found = status.other_stores.find(store);
   if (found == status.other_stores.end())
@@ -143,6 +169,8 @@ Status alter_backups(const Context& context, const AlterBackups& command, Backup
       return leave_store(context.image, command, status, records);
     case kAdoptStore:
       return adopt_store(context.image, command.store, status);
+    case kResetStore:
+      return reset_store(context.image, command, status, records);
   }
   return {};
 }

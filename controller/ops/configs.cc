@@ -303,6 +303,7 @@ Result<MetadataTransaction> alter(const Context& context, const AlterConfig& res
   }
   RETURN_IF_ERROR(check_setting_versions(context.image, before, after));
   if (is_topic) {
+    keep_tier_setting(context.settings, before, after);
     RETURN_IF_ERROR(check_lags(context.settings, before, after));
     RETURN_IF_ERROR(keep_compacted(topic->name, before, after));
     RETURN_IF_ERROR(check_mirrored_settings(*topic, after));

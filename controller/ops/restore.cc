@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "controller/metadata/reassignment.h"
+#include "controller/metadata/setting_versions.h"
 #include "controller/metadata/snapshot.h"
 #include "controller/ops/ops.h"
 #include "controller/ops/refusal.h"
@@ -85,11 +86,15 @@ class RestorePlanner {
   [[nodiscard]] NewTopic definition_of(const Topic& source, const std::string& name) const {
     std::size_t replicas = target_replicas(source.partitions.front()).size();
     if (command_.is_drill) replicas = std::min(replicas, context_.image.brokers().size());
-    return {name,
-            static_cast<std::int32_t>(source.partitions.size()),
-            static_cast<std::int16_t>(replicas),
-            {},
-            {source.configs.begin(), source.configs.end()}};
+    NewTopic topic{name,
+                   static_cast<std::int32_t>(source.partitions.size()),
+                   static_cast<std::int16_t>(replicas),
+                   {},
+                   {}};
+    if (const auto min_isr = source.configs.find("min.insync.replicas");
+        min_isr != source.configs.end())
+      topic.configs.emplace_back(*min_isr);
+    return topic;
   }
 
   Result<MetadataTransaction> restore_topic(const Topic& source, ItemResult& item) const {
@@ -107,15 +112,22 @@ class RestorePlanner {
     for (MetadataRecord& record : created) {
       if (auto* const partition = std::get_if<PartitionRecord>(&record))
         partition->state.leader_epoch = epoch;
-      // millrace.tier.new.topics does not apply.
-      const auto* const setting = std::get_if<ConfigRecord>(&record);
-      if (setting == nullptr || source.configs.contains(setting->name))
-        records.push_back(std::move(record));
+      if (!std::holds_alternative<ConfigRecord>(record)) records.push_back(std::move(record));
     }
+    // The topic has run with these settings, so they are not checked like those of a new topic.
+    RETURN_IF_ERROR(check_setting_versions(context_.image, {}, source.configs));
+    if (planted(Bug::kRestoreChecksSettings))
+      RETURN_IF_ERROR(check_topic_configs(context_, source.configs));
+    item.configs = source.configs;
+    for (const auto& [name, value] : source.configs)
+      records.emplace_back(ConfigRecord{item.id, name, value});
     for (std::int32_t i = 0; i < item.partitions; ++i) {
       const TierState* const tier = excerpt_.tier({source.id, PartitionIndex(i)});
       if (tier == nullptr) continue;
       TierState state = *tier;
+      state.tail.reset();
+      if (state.required_version() > context_.image.version_level())
+        return fail(ErrorCode::kUnsupportedVersion, "its backup needs a higher millrace.version");
       state.version = context_.image.end_offset();
       state.is_trimmed =
           !state.is_empty() && !needs_local_records(context_.settings, source.configs);

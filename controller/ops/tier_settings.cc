@@ -77,6 +77,12 @@ void add_default_tier_setting(const Context& context, std::string_view name, Set
     configs.emplace(kRemoteStorageEnable, "true");
 }
 
+void keep_tier_setting(const Settings& settings, const SettingMap& before, SettingMap& after) {
+  if (settings.topic_bool(before, kRemoteStorageEnable) &&
+      !settings.topic_bool(after, "remote.log.delete.on.disable"))
+    after.emplace(kRemoteStorageEnable, "true");
+}
+
 bool needs_local_records(const Settings& settings, const SettingMap& configs) {
   return settings.topic_bool(configs, "millrace.conditions") ||
          settings.topic_value(configs, "cleanup.policy").text.find("compact") != std::string::npos;

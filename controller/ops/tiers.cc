@@ -19,9 +19,10 @@ bool accepts_tier_commit(const Context& context, const CommitTiers& command,
   const bool is_enabled =
       context.settings.topic_bool(context.image.topic(id.topic_id)->configs, kRemoteStorageEnable);
   if (!next) return current != nullptr && !is_enabled;
-  if (!next->is_valid()) return false;
-  if (current == nullptr) return is_enabled && next->is_empty();
-  const bool has_new_manifest = !next->is_empty() && next->manifest != current->manifest;
+  if (!next->is_valid() || next->required_version() > context.image.version_level()) return false;
+  if (current == nullptr) return is_enabled && next->is_empty() && !next->tail;
+  const bool has_new_manifest = (!next->is_empty() && next->manifest != current->manifest) ||
+                                (next->tail && next->tail != current->tail);
   if (has_new_manifest && (command.store.is_zero() || command.store != context.image.tier_store()))
     return false;
   if (has_new_manifest && commit.oldest_round < context.image.backups().status().floor)

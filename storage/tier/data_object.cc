@@ -50,7 +50,8 @@ class DataObjectBuilder {
       return fail(ErrorCode::kNotFound, "the log has no batch at offset " + to_string(end_));
     TierEntry entry = summarize(TierPart::kFooter, footer_.entries);
     entry.name = plan_.name;
-    entry.position = body_.size();
+    entry.position = plan_.position + body_.size();
+    if (plan_.position > 0) entry.shared_bytes = static_cast<std::uint32_t>(body_.size());
     body_.append(encode_index(footer_, entry));
     producers_.aborted() = {};  // the blocks have them
     TierEndState state{std::move(epochs_),
@@ -72,7 +73,7 @@ class DataObjectBuilder {
     std::ranges::copy_if(plan_.aborted, std::back_inserter(block.aborted), [&](const auto& each) {
       return each.marker_offset >= end_ && each.first_offset < read.next;
     });
-    TierEntry entry{TierPart::kBlock, plan_.name,          body_.size(), 0, end_,
+    TierEntry entry{TierPart::kBlock, plan_.name,          plan_.position + body_.size(), 0, end_,
                     read.next,        block.batches.size()};
     for (ByteView rest = block.batches.view(); !rest.empty();) {
       const kafka::BatchHeader header = kafka::read_batch_header(rest);
@@ -121,6 +122,15 @@ Result<UploadPlan> plan_upload(Log& log, Offset from, Offset limit, UploadPlan p
     plan.unexpired_producers.push_back(id);
   plan.producers_max = log.config().producers_max;
   return plan;
+}
+
+void abort_open_transactions(const Log& log, UploadPlan& plan) {
+  const auto& open = log.producers().open_transactions();
+  Offset marker = log.log_end();
+  for (const auto& [first_offset, producer] : open) {
+    plan.aborted.push_back({producer, first_offset, marker, open.begin()->first});
+    marker = marker + 1;
+  }
 }
 
 Result<DataObject> build_data_object(FileSystem& files, const UploadPlan& plan) {

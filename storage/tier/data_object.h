@@ -13,6 +13,7 @@ struct UploadPlan {
   std::size_t object_bytes = 0;  // the object ends with the block that reaches this size
   TierEndState previous{};       // at the first offset
   TimestampMs now = kNoTimestamp;
+  std::uint64_t position = 0;  // in a shared object
   // Set by plan_upload():
   std::vector<ReadPlan> reads{};
   std::vector<AbortedTransaction> aborted{};
@@ -23,6 +24,10 @@ struct UploadPlan {
 /// Completes the plan with records from [from, limit). Requires: from < limit, and every
 /// transaction below `limit` is decided. Errors: those of Log::plan_read().
 Result<UploadPlan> plan_upload(Log& log, Offset from, Offset limit, UploadPlan plan);
+
+/// Makes the plan treat the log's open transactions as aborted, so that its limit may lie above the
+/// last stable offset.
+void abort_open_transactions(const Log& log, UploadPlan& plan);
 
 struct DataObject {
   TierEntry entry;  // of its footer

@@ -19,6 +19,7 @@ void fill_tier_entry(const TierEntry& from, const TierEntry& parent, tier_pb::En
   to.set_record_bytes(from.record_bytes);
   to.set_max_timestamp(from.max_timestamp.value());
   to.set_youngest_time(from.youngest_time.value());
+  to.set_shared_bytes(from.shared_bytes);
 }
 
 Result<TierEntry> read_tier_entry(const tier_pb::Entry& from, const TierEntry& parent) {
@@ -33,12 +34,14 @@ Result<TierEntry> read_tier_entry(const tier_pb::Entry& from, const TierEntry& p
                   Offset(from.end()),
                   from.record_bytes(),
                   TimestampMs(from.max_timestamp()),
-                  TimestampMs(from.youngest_time())};
+                  TimestampMs(from.youngest_time()),
+                  from.shared_bytes()};
   const bool fits = entry.kind == TierPart::kBlock
                         ? entry.name == parent.name && entry.record_bytes <= INT32_MAX
                         : entry.stored_bytes <= kTierIndexBytesMax;
   if (!fits || entry.stored_bytes == 0 || entry.position > UINT32_MAX || entry.begin < Offset(0) ||
-      entry.end <= entry.begin || entry.youngest_time < kNoTimestamp)
+      entry.end <= entry.begin || entry.youngest_time < kNoTimestamp ||
+      entry.shared_bytes > entry.position)
     return corrupt_part(parent, "an entry has invalid offsets or sizes");
   return entry;
 }

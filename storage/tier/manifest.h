@@ -16,8 +16,12 @@ struct EncodedManifest {
   std::vector<ObjectRequest> puts;  // to be stored in this order; the last is the manifest
 };
 
-/// Drops the entries below `start`, and moves the oldest data objects into new pages. Requires: an
-/// entry ends above `start`.
-EncodedManifest encode_manifest(TierIndex index, Offset start, const ObjectNamer& names);
+/// Drops the entries and epochs below `start`. Requires: an entry ends above `start`.
+void truncate_manifest(TierIndex& index, Offset start);
+
+/// Truncates the index, and moves its oldest data objects into new pages; never those in shared
+/// objects. The manifest gets a name for `name_kind`.
+EncodedManifest encode_manifest(TierIndex index, Offset start, const ObjectNamer& names,
+                                TierPart name_kind = TierPart::kManifest);
 
 }  // namespace millrace::storage

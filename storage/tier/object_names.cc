@@ -9,11 +9,12 @@ namespace millrace::storage {
 
 namespace {
 
-constexpr std::array<std::pair<TierPart, std::string_view>, 4> kObjectSuffixes{
+constexpr std::array<std::pair<TierPart, std::string_view>, 5> kObjectSuffixes{
     {{TierPart::kFooter, "data"},
      {TierPart::kManifest, "manifest"},
      {TierPart::kPage, "page"},
-     {TierPart::kOffsetList, "offsets"}}};
+     {TierPart::kOffsetList, "offsets"},
+     {TierPart::kTail, "tail"}}};
 
 /// The last part of a name: decimal numbers, a hexadecimal one, and a suffix.
 template <std::size_t kCount>
@@ -44,6 +45,10 @@ std::string store_object_name(const Uuid& store) {
 
 std::string partition_prefix(const Uuid& store, const TopicPartitionId& id) {
   return fmt::format("{}/{}/{}/", store.to_string(), id.topic_id.to_string(), id.partition.value());
+}
+
+std::string shared_prefix(const Uuid& store) {
+  return store.to_string() + "/shared/";
 }
 
 std::string offset_lists_prefix(const Uuid& store) {

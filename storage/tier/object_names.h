@@ -16,6 +16,7 @@ std::string store_object_name(const Uuid& store);
 
 /// The beginnings of names.
 std::string partition_prefix(const Uuid& store, const TopicPartitionId& id);
+std::string shared_prefix(const Uuid& store);
 std::string offset_lists_prefix(const Uuid& store);
 std::string backups_prefix(const Uuid& store);
 
@@ -25,8 +26,8 @@ struct ObjectNamer {
   std::int64_t round = 0;
   Random& random;
 
-  /// `number` is the first offset of a data object, the end of a manifest or page, or the partition
-  /// of an offset list.
+  /// `number` is the first offset of a data object, the end of a manifest or page, the partition
+  /// of an offset list, or the number of partitions in a shared object.
   [[nodiscard]] std::string next(TierPart kind, std::int64_t number) const;
 };
 

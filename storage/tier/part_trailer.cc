@@ -11,7 +11,6 @@ namespace millrace::storage {
 namespace {
 
 constexpr std::uint8_t kTierFormatVersion = 1;
-constexpr std::size_t kTrailerBytes = 1 + 4;
 
 std::uint32_t checksum_of_place(const TierEntry& entry, std::uint8_t version) {
   std::array<std::uint8_t, 2 + 8> fields{version, static_cast<std::uint8_t>(entry.kind)};

@@ -5,6 +5,8 @@
 
 namespace millrace::storage {
 
+inline constexpr std::size_t kTrailerBytes = 1 + 4;
+
 /// Appends the format version and a checksum, which also covers the entry's kind, name and
 /// position. Sets `entry.stored_bytes`.
 BytesChain with_trailer(BytesChain content, TierEntry& entry);

@@ -21,6 +21,8 @@ enum class TierPart : std::uint8_t {
   // Not parts of the tree:
   kBackup = 4,
   kOffsetList = 5,
+  kDirectory = 6,  // of a shared object
+  kTail = 7,       // only in names: the manifest of a controller::TierTail
 };
 
 /// Where one part of the tree is stored, and which records it covers.
@@ -35,7 +37,10 @@ struct TierEntry {
   TimestampMs max_timestamp = kNoTimestamp;
   /// For retention: records without a timestamp are as old as their upload.
   TimestampMs youngest_time = kNoTimestamp;
+  /// Of a footer in a shared object: the size of its blocks, which precede it.
+  std::uint32_t shared_bytes = 0;
 
+  [[nodiscard]] bool is_shared() const { return shared_bytes > 0; }
   friend bool operator==(const TierEntry&, const TierEntry&) = default;
 };
 

@@ -6,6 +6,7 @@
 #include "storage/tier/index_codec.h"
 #include "storage/tier/object_names.h"
 #include "storage/tier/part_trailer.h"
+#include "storage/tier/shared_object.h"
 #include "storage/tier/tier_block.h"
 
 using namespace millrace;
@@ -41,6 +42,7 @@ void fuzz_backup_objects(ByteView input) {
   if (const auto groups = decode_offset_list(stored_as(TierPart::kOffsetList), "a"))
     CHECK(decode_offset_list(SharedBytes::own(encode_offset_list(*groups, "b").body.flatten()), "b")
               .value() == *groups);
+  CHECK(find_shared_manifests(stored_as(TierPart::kDirectory), {TierPart::kDirectory, "a"}, {}));
   const std::string name = backups_prefix(Uuid({1})) + std::string(as_text(input));
   if (const auto parsed = parse_object_name(name + ".data")) CHECK(parsed->round >= 0);
   if (const auto parsed = BackupName::parse(name + "-0000000000000001.partial"))

@@ -64,6 +64,7 @@ class BackupsTest(unittest.TestCase):
         self.assertEqual(self.consume("orders", 400, "earliest"), lines(0, 400))
         writers.wait_for_progress()
         self.millrace("topic", "delete", "orders", "--yes")
+        self.assertIn("orders", [each["deleted_topics"] for each in self.cluster.items(self.cluster.address, "backup", "list")])
         self.cluster.node(3).kill()
         self.bucket.faults.extend([s3_server.random_fault] * 10)
         self.run_page("topic restore orders\n")
@@ -72,13 +73,14 @@ class BackupsTest(unittest.TestCase):
         self.cluster.node(3).start()
         self.assertRegex(self.millrace("topic", "describe", "orders").stdout, r"(?s)max.message.bytes=500000.*1000 of them only there")
 
-        time = self.millrace("backup", "now", "-o", "name").stdout.strip()
+        self.millrace("backup", "now")
         self.bucket.lasting_fault = corrupting_first_reads()
         self.millrace("backup", "verify")
         self.bucket.lasting_fault = None
-        self.millrace("topic", "delete-records", "orders", "--before", "1100", "--yes")
+        self.millrace("produce", "orders", stdin="last\n")
+        time = re.search(r"--at (\S+)", self.millrace("topic", "delete-records", "orders", "--before", "end", "--yes").stderr)[1]
         self.run_page("--as orders-old", TIME=time)
-        self.assertEqual((self.read("orders"), self.read("orders-old")), ("", lines(0, 1100)))
+        self.assertEqual((self.read("orders"), self.read("orders-old")), ("", lines(0, 1100) + "last\n"))
         writers.check_all_are_there(writers.finish())
         self.millrace("cluster", "health", "--wait", "80s")
 
@@ -95,6 +97,35 @@ class BackupsTest(unittest.TestCase):
         self.millrace("topic", "restore", "orders", "--replace", "--yes", "--wait", "40s")
         self.millrace("produce", "orders", stdin=lines(100, 110))
         self.assertEqual(self.consume("orders", 70), lines(40, 110))
+
+    def test_records_behind_an_open_transaction_survive_the_deletion_and_the_loss_of_the_bucket(self):
+        self.start(3)
+        self.millrace("backup", "enable")
+        self.millrace("topic", "create", "orders", "table", "-p", "1")
+        self.millrace("topic", "alter", "table", "-c", "cleanup.policy=compact")
+        job = confluent_kafka.Producer({"bootstrap.servers": self.cluster.address, "transactional.id": "job", "transaction.timeout.ms": 600_000})
+        job.init_transactions(60)
+        job.begin_transaction()
+        for topic in ("orders", "table"):
+            job.produce(topic, "undecided", "k")
+            job.flush(60)
+            harness.run(["kcat", "-P", "-b", self.cluster.address, "-t", topic, "-K:"], stdin="a:1\nb:2\n")
+        self.assertNotIn("warning", self.millrace("topic", "delete", "orders", "table", "--yes").stderr)
+        for topic in ("orders", "table"):
+            self.millrace("topic", "restore", topic)
+            harness.wait_until(lambda topic=topic: self.read(topic) == "1\n2\n", f"the committed records of {topic}")
+        self.assertGreater(self.cluster.items(self.cluster.address, "topic", "size", "orders")[0]["bytes_in_bucket"], 0)
+
+        self.cluster.kill()
+        for node in self.cluster.nodes:
+            node.settings["millrace.s3.url"] += "-new"
+        self.cluster.start()
+        self.assertIn("backup reset", self.millrace("backup", "enable", check=False).stderr)
+        self.millrace("cluster", "health", "--wait", "80s")
+        self.assertIn("orders loses 3 offsets", self.run_page("backup reset").stderr)
+        self.millrace("topic", "delete", "table", "--yes")
+        self.millrace("topic", "restore", "table")
+        harness.wait_until(lambda: self.read("table") == "1\n2\n", "the records of the new store")
 
     def test_a_cluster_without_its_disks_is_restored_and_its_groups_skip_nothing(self):
         self.start(3, 3)
@@ -122,6 +153,7 @@ class BackupsTest(unittest.TestCase):
         self.cluster = copiers.cluster = self.next_cluster
         self.cluster.start()
         store = self.cluster.items(self.cluster.address, "backup", "list", "--stores")[0]["store"]
+        self.assertEqual(self.millrace("backup", "restore", store, "table", "-o", "name").stdout, "table\n")
         for _ in range(2):
             self.assertIn("not being uploaded: scratch", self.run_page("backup restore", STORE=store).stderr)
         self.assertTrue(all(copiers.copied(client) >= 100 for client in clients))

@@ -27,7 +27,7 @@ class RollbackTest(UpgradeCase):
     old_commit = released.PREVIOUS.short_commit
 
     def start_with_bucket(self) -> None:
-        tiers.add_bucket(self, self.cluster.nodes)
+        self.bucket = tiers.add_bucket(self, self.cluster.nodes)
         self.start_under_load()
         self.cluster.nodes[0].create_topic("archive", 1, **tiers.TOPIC)
         self.archived = 0
@@ -49,6 +49,12 @@ class RollbackTest(UpgradeCase):
         for time, records in self.backups:
             self.millrace("topic", "restore", "archive", "--at", time, "--as", f"archive-{records}", "--no-offsets")
             self.assertEqual(self.millrace("consume", f"archive-{records}", "--exit-at-end").stdout, tiers.lines(0, records))
+
+    def check_sweep(self) -> None:
+        """The objects of both releases go with their topics."""
+        self.millrace("topic", "delete", "--regex", "archive.*", "--yes")
+        self.millrace("config", "set", "millrace.backup.interval.ms=1000", "millrace.backup.keep.ms=2000")
+        harness.wait_until(lambda: not [key for key in self.bucket.keys_below("") if key.endswith((".data", ".manifest"))], "the sweep", 120, 0.5)
 
     def test_a_cluster_goes_forward_back_and_forward_again(self) -> None:
         self.start_with_bucket()
@@ -76,6 +82,7 @@ class RollbackTest(UpgradeCase):
             self.restart(node, harness.BIN, kill=True)
         self.check_nothing_is_lost()
         self.check_backups()
+        self.check_sweep()
 
     def test_both_commands_find_the_faults_of_both_releases(self) -> None:
         self.cluster.start()

@@ -13,7 +13,8 @@ storage::ObjectResponse list_page(const SimBucket& bucket, const storage::Object
       response.next_page_token = next->first;
       break;
     }
-    response.objects.push_back({next->first, next->second.size()});
+    response.objects.push_back(
+        {next->first, next->second.size(), bucket.archived.contains(next->first)});
   }
   return response;
 }
@@ -23,6 +24,8 @@ Result<storage::ObjectResponse> get_object(const SimBucket& bucket,
   const auto found = bucket.objects.find(request.name);
   if (found == bucket.objects.end())
     return fail(ErrorCode::kNotFound, request.name + " does not exist");
+  if (bucket.archived.contains(request.name))
+    return fail(ErrorCode::kUnsupported, request.name + " is archived");
   const SharedBytes& body = found->second;
   if (request.position ? *request.position + request.bytes > body.size()
                        : body.size() > request.bytes)
@@ -38,6 +41,7 @@ Result<storage::ObjectResponse> SimBucket::serve(const storage::ObjectRequest& r
   ++request_counts[request.operation];
   if (is_down || (refuses_puts && request.operation == kPut))
     return fail(ErrorCode::kTimedOut, "the bucket is down");
+  if (denied.contains(request.operation)) return fail(ErrorCode::kPermission, "access denied");
   if (request.operation == kGet) return get_object(*this, request);
   if (request.operation == kList) return list_page(*this, request);
   if (request.operation == kDelete) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "base/result.h"
 #include "storage/tier/object_store.h"
@@ -13,6 +14,8 @@ struct SimBucket {
 
   std::map<std::string, SharedBytes> objects;
   std::map<storage::ObjectOperation, std::uint64_t> request_counts;
+  std::set<std::string> archived;
+  std::set<storage::ObjectOperation> denied;
   bool is_down = false;
   bool refuses_puts = false;
 };

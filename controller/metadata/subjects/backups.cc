@@ -80,6 +80,7 @@ void fill_backup(const Backup& from, metadata::v1::Backup& to) {
   to.set_is_complete(from.is_complete);
   to.set_topics_checksum(from.topics_checksum);
   to.set_restored_at(from.restored_at.value());
+  for (const std::string& topic : from.deleted_topics) to.add_deleted_topics(topic);
 }
 
 Backup read_backup(const metadata::v1::Backup& from) {
@@ -93,7 +94,13 @@ Backup read_backup(const metadata::v1::Backup& from) {
           .time = TimestampMs(from.time_ms()),
           .is_complete = from.is_complete(),
           .topics_checksum = from.topics_checksum(),
-          .restored_at = Offset(from.restored_at())};
+          .restored_at = Offset(from.restored_at()),
+          .deleted_topics = {from.deleted_topics().begin(), from.deleted_topics().end()}};
+}
+
+std::int16_t version_of_backup_item(const BackupRecord& record) {
+  const auto* const backup = std::get_if<Backup>(&record.item);
+  return backup != nullptr && !backup->deleted_topics.empty() ? kSharedTierVersion : kTierVersion;
 }
 
 void fill_offset_list(const OffsetList& from, metadata::v1::OffsetList& to) {
@@ -207,6 +214,12 @@ void snapshot_backups(const MetadataImage& image, SnapshotRecords& out) {
 
 // --- Commands ---
 
+std::int16_t version_of_alter_backups(const AlterBackups& command) {
+  return command.action == AlterBackups::Action::kResetStore
+             ? kSharedTierVersion
+             : version_of_backup_item({command.backup});
+}
+
 void fill_alter_backups(const AlterBackups& from, command::v1::Request& to) {
   auto& body = *to.mutable_alter_backups();
   body.set_action(static_cast<std::uint32_t>(from.action));
@@ -219,7 +232,7 @@ void fill_alter_backups(const AlterBackups& from, command::v1::Request& to) {
 Result<AlterBackups> read_alter_backups(const command::v1::Request& request) {
   using enum AlterBackups::Action;
   const auto& from = request.alter_backups();
-  ASSIGN_OR_RETURN(const auto action, commands::choice_of(from.action(), kBegin, kAdoptStore));
+  ASSIGN_OR_RETURN(const auto action, commands::choice_of(from.action(), kBegin, kResetStore));
   ASSIGN_OR_RETURN(const Uuid store, commands::uuid_of(from.store()));
   AlterBackups command{action, store, TimestampMs(from.time_ms()), read_backup(from.backup())};
   for (const std::string& each : from.topics()) {
@@ -283,7 +296,7 @@ Result<RestoreTopics> read_restore_topics(const command::v1::Request& request) {
 
 constinit const RecordKind<BackupRecord> BackupRecord::kKind{
     .field = metadata::v1::Record::kBackupItem,
-    .version = since_version<kTierVersion>,
+    .version = version_of_backup_item,
     .encode = fill_backup_item,
     .decode = read_backup_item,
     .apply = apply_backup_item,
@@ -294,7 +307,7 @@ constinit const RecordKind<BackupRecord> BackupRecord::kKind{
 constinit const CommandKind<AlterBackups> AlterBackups::kKind{
     .field = command::v1::Request::kAlterBackups,
     .is_admin_command = true,
-    .version = since_version<kTierVersion>,
+    .version = version_of_alter_backups,
     .encode = fill_alter_backups,
     .decode = read_alter_backups,
 };

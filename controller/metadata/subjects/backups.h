@@ -22,6 +22,7 @@ inline constexpr std::size_t kBackupsMax = 20'000;
 inline constexpr std::size_t kUnscheduledBackupsMax = 5'000;
 inline constexpr std::size_t kRestoresMax = 4'096;
 inline constexpr std::size_t kOtherStoresMax = 256;
+inline constexpr std::size_t kNamedDeletedTopicsMax = 16;  // in one Backup
 
 struct BackupStatus {
   /// Counts the scheduled backups. The name of each object has the round in which it was written.
@@ -72,6 +73,8 @@ struct Backup {
   std::uint32_t topics_checksum = 0;  // over the topic ids, so that a search can skip backups
   /// The latest restore from it. Its objects stay until the oldest backup contains that restore.
   Offset restored_at = kNoOffset;
+  /// From kSharedTierVersion on: the names of the first topics for whose deletion it was made.
+  std::vector<std::string> deleted_topics{};
 
   [[nodiscard]] bool is_stored() const { return !name.empty(); }
   friend bool operator==(const Backup&, const Backup&) = default;
@@ -153,6 +156,7 @@ struct AlterBackups {
     kFinishSweep = 3,
     kLeaveStore = 4,  // `store` has the object of `backup`, or a claim if that has no number
     kAdoptStore = 5,
+    kResetStore = 6,  // the bucket lacks `store`, so the cluster forgets all uploads and backups
   };
 
   Action action = Action::kBegin;

@@ -53,17 +53,37 @@ void fill_tier_state(const TierState& from, metadata::v1::TierState& to) {
   to.set_manifest(from.manifest);
   to.set_manifest_bytes(from.manifest_bytes);
   to.set_is_trimmed(from.is_trimmed);
+  to.set_manifest_position(from.manifest_position);
+  to.set_record_bytes(from.record_bytes);
+  if (from.youngest_time != kNoTimestamp) to.set_youngest_time(from.youngest_time.value());
+  if (!from.tail) return;
+  auto& tail = *to.mutable_tail();
+  tail.set_end(from.tail->end.value());
+  tail.set_last_epoch(from.tail->last_epoch.value());
+  tail.set_manifest(from.tail->manifest);
+  tail.set_manifest_bytes(from.tail->manifest_bytes);
 }
 
 TierState read_tier_state(const metadata::v1::TierState& from) {
-  return {Offset(from.version()),
-          Offset(from.start()),
-          Offset(from.lowest_fetch_offset()),
-          Offset(from.end()),
-          LeaderEpoch(from.last_epoch()),
-          from.manifest(),
-          from.manifest_bytes(),
-          from.is_trimmed()};
+  TierState state{Offset(from.version()),
+                  Offset(from.start()),
+                  Offset(from.lowest_fetch_offset()),
+                  Offset(from.end()),
+                  LeaderEpoch(from.last_epoch()),
+                  from.manifest(),
+                  from.manifest_bytes(),
+                  from.is_trimmed(),
+                  from.manifest_position(),
+                  from.record_bytes()};
+  if (from.has_youngest_time()) state.youngest_time = TimestampMs(from.youngest_time());
+  if (const auto& tail = from.tail(); from.has_tail())
+    state.tail = {Offset(tail.end()), LeaderEpoch(tail.last_epoch()), tail.manifest(),
+                  tail.manifest_bytes()};
+  return state;
+}
+
+std::int16_t version_of_tier(const TierRecord& record) {
+  return record.state ? record.state->required_version() : kTierVersion;
 }
 
 void fill_tier(const TierRecord& from, metadata::v1::Record& entry) {
@@ -77,6 +97,7 @@ Result<TierRecord> read_tier(const metadata::v1::Record& entry) {
   const auto& from = entry.tier();
   RETURN_IF_ERROR(entries::check_known(from));
   RETURN_IF_ERROR(entries::check_known(from.state()));
+  RETURN_IF_ERROR(entries::check_known(from.state().tail()));
   ASSIGN_OR_RETURN(const Uuid topic, entries::uuid_of(from.topic_id()));
   TierRecord record{{TopicId(topic), PartitionIndex(from.partition())}, std::nullopt};
   if (from.has_state()) record.state = read_tier_state(from.state());
@@ -89,6 +110,13 @@ std::uint64_t hash_of_tier(const TopicPartitionId& id, const TierState& state) {
   hash.add(id.topic_id.uuid()).add(id.partition.value());
   for (const Offset offset : {state.version, state.start, state.lowest_fetch_offset, state.end})
     hash.add(offset.value());
+  if (state.required_version() >= kSharedTierVersion)
+    hash.add(state.manifest_position).add(state.record_bytes).add(state.youngest_time.value());
+  if (const auto& tail = state.tail)
+    hash.add(tail->end.value())
+        .add(tail->last_epoch.value())
+        .add(tail->manifest)
+        .add(tail->manifest_bytes);
   return hash.add(state.last_epoch.value())
       .add(state.manifest)
       .add(state.manifest_bytes)
@@ -118,6 +146,13 @@ void snapshot_tiers(const MetadataImage& image, SnapshotRecords& out) {
 }
 
 // --- Commands ---
+
+std::int16_t version_of_commit_tiers(const CommitTiers& command) {
+  std::int16_t version = kTierVersion;
+  for (const TierCommit& commit : command.commits)
+    version = std::max(version, version_of_tier(commit.record));
+  return version;
+}
 
 void fill_commit_tiers(const CommitTiers& from, command::v1::Request& to) {
   auto& body = *to.mutable_commit_tiers();
@@ -162,7 +197,7 @@ constinit const RecordKind<TierStoreRecord> TierStoreRecord::kKind{
 
 constinit const RecordKind<TierRecord> TierRecord::kKind{
     .field = metadata::v1::Record::kTier,
-    .version = since_version<kTierVersion>,
+    .version = version_of_tier,
     .encode = fill_tier,
     .decode = read_tier,
     .apply = apply_tier,
@@ -173,7 +208,7 @@ constinit const RecordKind<TierRecord> TierRecord::kKind{
 constinit const CommandKind<CommitTiers> CommitTiers::kKind{
     .field = command::v1::Request::kCommitTiers,
     .is_admin_command = false,
-    .version = since_version<kTierVersion>,
+    .version = version_of_commit_tiers,
     .encode = fill_commit_tiers,
     .decode = read_commit_tiers,
 };

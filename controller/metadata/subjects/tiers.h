@@ -12,9 +12,21 @@
 namespace millrace::controller {
 
 inline constexpr std::int16_t kTierVersion = 5;
+/// Shared objects, tails, and the reset of a store.
+inline constexpr std::int16_t kSharedTierVersion = 6;
 inline constexpr const char* kRemoteStorageEnable = "remote.storage.enable";
 inline constexpr std::size_t kManifestNameBytesMax = 256;
 inline constexpr std::size_t kTierCommitsMax = 1000;  // in one command
+
+/// A manifest that continues a tier up to the high watermark, as if the open transactions were
+/// aborted. It is right only if the topic is deleted, so only the restore of a deletion reads it.
+struct TierTail {
+  Offset end;
+  LeaderEpoch last_epoch;
+  std::string manifest;
+  std::uint32_t manifest_bytes = 0;
+  friend bool operator==(const TierTail&, const TierTail&) = default;
+};
 
 /// The records of a partition that are in the bucket (docs/decisions/0040-tiered-storage.md).
 struct TierState {
@@ -30,12 +42,31 @@ struct TierState {
   std::uint32_t manifest_bytes = 0;
   /// Replicas may lack uploaded records. It stays set until the tier is empty.
   bool is_trimmed = false;
+  // From kSharedTierVersion on:
+  std::uint32_t manifest_position = 0;  // in a shared object
+  std::uint64_t record_bytes = 0;       // of the objects from `start` on, before their compression
+  /// No record is younger. Retention uses it while the manifest cannot be read.
+  TimestampMs youngest_time = kNoTimestamp;
+  std::optional<TierTail> tail{};
 
   [[nodiscard]] bool is_empty() const { return start == end; }
   [[nodiscard]] bool is_valid() const {
     return Offset(0) <= lowest_fetch_offset && lowest_fetch_offset <= start && start <= end &&
            manifest.empty() == is_empty() && (manifest_bytes == 0) == is_empty() &&
-           manifest.size() <= kManifestNameBytesMax;
+           manifest.size() <= kManifestNameBytesMax &&
+           (!tail || (tail->end > end && tail->manifest_bytes > 0 && !tail->manifest.empty() &&
+                      tail->manifest.size() <= kManifestNameBytesMax));
+  }
+  /// The lowest millrace.version that knows everything in the state.
+  [[nodiscard]] std::int16_t required_version() const {
+    const bool is_new =
+        manifest_position > 0 || record_bytes > 0 || youngest_time != kNoTimestamp || tail;
+    return is_new ? kSharedTierVersion : kTierVersion;
+  }
+  /// Returns the state with the tail's manifest in place of its own. Requires: there is a tail.
+  [[nodiscard]] TierState with_tail() const {
+    return {version,          start,          lowest_fetch_offset,  tail->end,
+            tail->last_epoch, tail->manifest, tail->manifest_bytes, is_trimmed};
   }
   friend bool operator==(const TierState&, const TierState&) = default;
 };

@@ -132,6 +132,14 @@ Result<Json> render_partitions(const ApiCall& call) {
           const controller::TierState* const tier = call.view.image->tier(id(row));
           return tier != nullptr ? Cell(tier->end.value()) : Cell();
         }},
+       {"uploaded_bytes",
+        [&](auto row) {
+          const controller::TierState* const tier = call.view.image->tier(id(row));
+          // Below millrace.version 6, the metadata lacks the size.
+          return tier == nullptr
+                     ? Cell()
+                     : number_if(tier->record_bytes > 0 || tier->is_empty(), tier->record_bytes);
+        }},
        {"high_watermark",
         of_leader([](const auto& leader) { return leader.high_watermark.value(); })},
        {"size_bytes", of_leader([](const auto& leader) { return leader.bytes; })}},

@@ -66,7 +66,11 @@ const partitionList = {
 /** @type {import('./table.js').List} */
 const tieredPartitionList = {
   ...partitionList,
-  columns: [...partitionList.columns, { title: 'Uploaded up to', sort: 'uploaded_end', isNumber: true, isMinor: true, cell: (row) => count(row.uploaded_end) }],
+  columns: [
+    ...partitionList.columns,
+    { title: 'In bucket', sort: 'uploaded_bytes', isNumber: true, cell: (row) => bytes(row.uploaded_bytes) },
+    { title: 'Uploaded up to', sort: 'uploaded_end', isNumber: true, isMinor: true, cell: (row) => count(row.uploaded_end) },
+  ],
 };
 
 /** @type {import('./table.js').List} */

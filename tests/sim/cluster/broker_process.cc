@@ -110,6 +110,7 @@ void BrokerProcess::make_shards() {
   const bool is_small = machine_.id.value() % 2 == 0;
   broker::TierMemory tier_memory(is_small ? 1 << 20 : 16 << 20);
   tier_memory.object_bytes = is_small ? 1'000 : 20'000;
+  tier_memory.checked_objects_max = is_small ? 8 : 200;
   if (is_small) tier_memory.blocks = std::make_shared<MemoryBudget>(20'000);
   for (std::size_t i = 0; i < machine_.shards; ++i) {
     broker::ShardConfig config;

@@ -26,10 +26,13 @@ void BackupOracle::check_stored(const controller::Backup& backup, KnownBackup& k
   cluster_.say(fmt::format("backup {} {}", backup.name, fmt::join(stored.gaps, "; ")));
   known.objects.insert(backup.name);
   for (const auto& [id, tier] : image.tiers()) {
-    if (tier.is_empty()) continue;
-    visit_parts(
-        cluster_, broker::manifest_entry(tier), tier.start, storage::TierPart::kFooter,
-        [&](const auto& entry, const auto& /*stored*/) { known.objects.insert(entry.name); });
+    for (const controller::TierState& state :
+         {tier, tier.tail ? tier.with_tail() : controller::TierState()}) {
+      if (state.is_empty()) continue;
+      visit_parts(
+          cluster_, broker::manifest_entry(state), state.start, storage::TierPart::kFooter,
+          [&](const auto& entry, const auto& /*stored*/) { known.objects.insert(entry.name); });
+    }
   }
   for (const auto& [partition, list] : image.backups().offset_lists())
     known.objects.insert(list.name);
@@ -88,7 +91,8 @@ void BackupOracle::claim() {
 std::string BackupOracle::find_orphan(std::int64_t round) const {
   for (const auto& [name, body] : cluster_.bucket().store.objects) {
     const auto parsed = storage::parse_object_name(name);
-    if (parsed && parsed->round < round && !is_needed(name)) return name;
+    const bool is_shared = name.find("/shared/") != std::string::npos;
+    if (parsed && parsed->round < round && (is_shared || !is_needed(name))) return name;
   }
   return "";
 }

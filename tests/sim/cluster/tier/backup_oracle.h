@@ -28,7 +28,7 @@ class BackupOracle {
   /// The offset that the ledger's group has in the lists, or kNoOffset.
   [[nodiscard]] Offset saved_offset(const std::vector<controller::OffsetList>& lists,
                                     const TopicId& topic) const;
-  /// Returns an object from before the round that nothing needs, or "".
+  /// Returns an object from before the round that nothing needs or that is shared, or "".
   [[nodiscard]] std::string find_orphan(std::int64_t round) const;
   [[nodiscard]] std::uint64_t deleted_objects() const { return deleted_objects_; }
 

@@ -2,6 +2,12 @@
 
 namespace millrace::sim {
 
+namespace {
+
+constexpr std::int64_t kDayMs = 86'400'000;
+
+}  // namespace
+
 controller::NewTopic BackupScenario::topic(const ClusterPlan& plan) {
   controller::NewTopic wanted{kLedger,
                               1,
@@ -10,7 +16,12 @@ controller::NewTopic BackupScenario::topic(const ClusterPlan& plan) {
                               {{controller::kRemoteStorageEnable, "true"},
                                {"min.insync.replicas", "2"},
                                {"retention.ms", "-1"}}};
-  if (plan.is_compacted) wanted.configs.emplace_back("cleanup.policy", "compact");
+  if (plan.is_compacted) {
+    wanted.configs.emplace_back("cleanup.policy", "compact");
+  } else {
+    wanted.configs.emplace_back("retention.bytes", "2000");
+    wanted.configs.emplace_back("min.compaction.lag.ms", std::to_string(2 * kDayMs));
+  }
   return wanted;
 }
 
@@ -19,6 +30,11 @@ void BackupScenario::start() {
   oracle_.on_image(cluster_.image());
   cluster_.bucket().corrupts_manifests = true;  // most sweeps run after the other faults
   ledger_.start();
+  // No new topic could have the ledger's settings after this.
+  const controller::ConfigChange lag{"log.cleaner.max.compaction.lag.ms",
+                                     controller::ConfigOperation::kSet, std::to_string(kDayMs)};
+  cluster_.submit_if_possible(
+      {controller::AlterConfigs{{{controller::ConfigResource::kBroker, "", {lag}}}}});
   if (random_.chance(1, 4))
     cluster_.scheduler().after(std::chrono::seconds(random_.between(2, 20)),
                                [this] { oracle_.claim(); });

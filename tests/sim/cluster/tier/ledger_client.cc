@@ -5,6 +5,7 @@
 #include "broker/coordination/coordinator_topics.h"
 #include "broker/coordination/log_records.h"
 #include "proto/kafka/codec/backup_action.h"
+#include "proto/kafka/messages/delete_records.h"
 #include "proto/kafka/messages/delete_topics.h"
 #include "proto/kafka/messages/fetch.h"
 #include "proto/kafka/messages/find_coordinator.h"
@@ -56,12 +57,14 @@ void LedgerClient::act_later() {
 }
 
 void LedgerClient::act() {
-  if (is_stopping_ && step_ <= Step::kCommit) step_ = Step::kStopped;
+  if (is_stopping_ && step_ <= Step::kDeleteRecords) step_ = Step::kStopped;
   switch (step_) {
     case Step::kProduce:
       return produce();
     case Step::kCommit:
       return commit();
+    case Step::kDeleteRecords:
+      return delete_records();
     case Step::kDelete:
       return delete_topic();
     case Step::kRestore:
@@ -87,8 +90,8 @@ void LedgerClient::on_image(const controller::MetadataImage& image) {
     topic_ = image.topic(id_.topic_id)->name;
     const Offset end = image.tier(id_) != nullptr ? image.tier(id_)->end : Offset(0);
     acknowledged_.erase(acknowledged_.lower_bound(end), acknowledged_.end());
-    restored_offset_ = std::min(saved, end);
-    position_ = Offset(0);
+    position_ = restored_start_ = image.tier(id_) != nullptr ? image.tier(id_)->start : Offset(0);
+    restored_offset_ = saved == kNoOffset ? saved : std::clamp(saved, restored_start_, end);
     ++restores_;
     step_ = Step::kFetchOffset;
     act_later();  // without waiting for the response to the restore
@@ -128,8 +131,27 @@ void LedgerClient::commit() {
             std::ranges::any_of(cluster_.image().backups().all(), [&](const auto& each) {
               return each.second.image_end > cluster_.topic(topic_)->created_at;
             });
-        step_ = has_backup && client_.random().chance(1, 12) ? Step::kDelete : Step::kProduce;
+        step_ = client_.random().chance(1, 3) ? Step::kDeleteRecords : Step::kProduce;
+        if (!has_backup || client_.random().chance(11, 12)) return;
+        step_ = Step::kDelete;
+        choose_backup(cluster_.image());
       });
+}
+
+/// The records of a scheduled backup are newer than its offsets.
+void LedgerClient::choose_backup(const controller::MetadataImage& image) {
+  backup_time_ = kNoTimestamp;
+  if (client_.random().chance(1, 2)) return;
+  for (const auto& [number, backup] : image.backups().all()) {
+    if (backup.is_complete && number > image.topic(topic_)->created_at) backup_time_ = backup.time;
+  }
+}
+
+void LedgerClient::delete_records() {
+  step_ = Step::kProduce;
+  const kafka::DeleteRecordsRequest request{
+      {{topic_, {{id_.partition, acknowledged_.rbegin()->first}}}}, 2'000};
+  ask<kafka::DeleteRecordsResponse>(leader_of(topic_), 2, request, [](const auto& /*response*/) {});
 }
 
 void LedgerClient::delete_topic() {
@@ -141,17 +163,35 @@ void LedgerClient::delete_topic() {
 void LedgerClient::restore() {
   // Backups without the topic are made meanwhile.
   if (!is_stopping_ && client_.random().chance(24, 25)) return act_later();
-  const kafka::ManageBackupsRequest request{
-      .action = static_cast<std::int8_t>(kafka::BackupAction::kRestoreTopic),
-      .timeout_ms = 5'000,
-      .topics = {topic_},
-      .new_name = fmt::format("{}{}", kLedger, restores_)};
+  const auto& backups = cluster_.image().backups();
   const auto has_topic = [&](const auto& each) {
-    return cluster_.image().backups().can_restore(each.second) &&
-           each.second.image_end < deleted_at_;
+    return backups.can_restore(each.second) && each.second.image_end < deleted_at_;
   };
-  if (std::ranges::none_of(cluster_.image().backups().all(), has_topic)) step_ = Step::kStopped;
-  ask<kafka::ManageBackupsResponse>(any_node(), 0, request, [](const auto& /*response*/) {});
+  if (std::ranges::none_of(backups.all(), has_topic)) step_ = Step::kStopped;
+  const auto is_chosen = [&](const auto& each) {
+    return has_topic(each) && each.second.time == backup_time_;
+  };
+  if (std::ranges::none_of(backups.all(), is_chosen)) backup_time_ = kNoTimestamp;
+  const bool verifies = backup_time_ != kNoTimestamp && verified_time_ms_ != backup_time_.value();
+  const kafka::ManageBackupsRequest request{
+      .action = static_cast<std::int8_t>(verifies ? kafka::BackupAction::kVerify
+                                                  : kafka::BackupAction::kRestoreTopic),
+      .timeout_ms = 5'000,
+      .time_ms = backup_time_.value(),
+      .topics = {topic_},
+      .new_name = verifies ? "" : fmt::format("{}{}", kLedger, restores_)};
+  ask<kafka::ManageBackupsResponse>(any_node(), 0, request, [this, verifies](const auto& response) {
+    if (response.error_code != KafkaError::kNone) return;
+    const std::string& problem = response.topics.at(0).problem;
+    if (verifies && problem.empty()) verified_time_ms_ = response.backups.at(0).time_ms;
+    if (verifies || problem.empty() || verified_time_ms_ != response.backups.at(0).time_ms) return;
+    // A faulty bucket, a repeated request and stopped nodes are not the backup's fault, nor its
+    // expiry.
+    for (const char* const cause : {"corrupt", "--as", "more nodes", "does not exist", "missing"}) {
+      if (problem.find(cause) != std::string::npos) return;
+    }
+    cluster_.violate("B5: a verified backup is not restored: " + problem);
+  });
 }
 
 /// By topic id, so that only a coordinator that knows the restored topic responds with an offset.
@@ -164,6 +204,9 @@ void LedgerClient::fetch_offset() {
         if (response.groups.at(0).error_code != KafkaError::kNone) return;
         const auto& partition = response.groups.at(0).topics.at(0).partitions.at(0);
         if (partition.error_code != KafkaError::kNone) return;
+        if (partition.committed_offset != kNoOffset && partition.committed_offset < restored_start_)
+          cluster_.violate(
+              "B3: the restored group is below the log start offset, and would skip to the end");
         if (partition.committed_offset != restored_offset_)
           cluster_.violate(fmt::format("B3: the restored group is at offset {}, not {}",
                                        partition.committed_offset.value(),
@@ -185,8 +228,12 @@ void LedgerClient::read() {
                                                                 .partition_max_bytes = 1 << 20}}}}};
   ask<kafka::FetchResponse>(leader_of(topic_), 12, request, [this](const auto& response) {
     const auto& partition = response.responses.at(0).partitions.at(0);
-    if (partition.error_code == KafkaError::kOffsetOutOfRange)
-      cluster_.violate("B3: the restored ledger lacks offset " + to_string(position_));
+    if (partition.error_code == KafkaError::kOffsetOutOfRange) {
+      const controller::TierState* const tier = cluster_.image().tier(id_);
+      if (tier == nullptr || tier->start <= position_)
+        return cluster_.violate("B3: the restored ledger lacks offset " + to_string(position_));
+      position_ = tier->start;  // retention has begun again
+    }
     CHECK(broker::visit_batches(partition.records.value_or(BytesChain()), position_,
                                 [&](const kafka::BatchHeader& header, ByteView /*batch*/) {
                                   if (header.base_offset != position_ ||

@@ -9,8 +9,9 @@ namespace millrace::sim {
 /// The name of a group, and the beginning of the names of its topics.
 inline constexpr const char* kLedger = "ledger";
 
-/// Appends a record, commits the offset after it, and so on. Now and then it deletes its topic and
-/// restores it, and then checks B3 of docs/invariants.md. Owner: the BackupScenario.
+/// Appends a record, commits the offset after it, sometimes deletes the records before that, and so
+/// on. Now and then it deletes its topic, verifies a backup and restores it, and checks B3 and B5
+/// of docs/invariants.md. Owner: the BackupScenario.
 class LedgerClient {
  public:
   LedgerClient(SimCluster& cluster, BackupOracle& oracle, Random random)
@@ -28,6 +29,7 @@ class LedgerClient {
   enum class Step : std::uint8_t {
     kProduce,
     kCommit,
+    kDeleteRecords,
     kDelete,
     kRestore,
     kFetchOffset,
@@ -39,7 +41,9 @@ class LedgerClient {
   void act();
   void produce();
   void commit();
+  void delete_records();
   void delete_topic();
+  void choose_backup(const controller::MetadataImage& image);
   void restore();
   void fetch_offset();
   void read();
@@ -57,8 +61,11 @@ class LedgerClient {
   std::map<Offset, TimestampMs> acknowledged_;  // each record has another timestamp
   std::int64_t sent_ = 0;
   Offset restored_offset_ = kNoOffset;
+  Offset restored_start_{0};
   Offset position_{0};
-  Offset deleted_at_ = kNoOffset;  // in the metadata log
+  Offset deleted_at_ = kNoOffset;           // in the metadata log
+  TimestampMs backup_time_ = kNoTimestamp;  // to restore; none for the newest
+  std::int64_t verified_time_ms_ = -1;
   std::uint64_t restores_ = 0;
   bool is_stopping_ = false;
 };

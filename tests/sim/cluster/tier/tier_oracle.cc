@@ -23,6 +23,14 @@ void TierOracle::on_image(const controller::MetadataImage& image) {
                              id.partition.value(), state.start.value(), state.end.value()));
     if (state.start < tier.state.start || state.end < tier.state.end)
       cluster_.violate("S1: the start or the end of a tier has fallen");
+    // A merge has replaced objects. compare_keys() checks those of compacted topics.
+    if (state.end == tier.state.end && state.manifest != tier.state.manifest &&
+        !topic.configs.contains("cleanup.policy")) {
+      Tier again{state, state.start, {}};
+      visit_blocks(state, state.start,
+                   [&, id = id](const auto& block) { check_block(id, again, block); });
+      ++merges_;
+    }
     if (state.start >= tier.checked_end) tier = {state, state.start, {}};
     tier.state = state;
     visit_blocks(state, tier.checked_end,

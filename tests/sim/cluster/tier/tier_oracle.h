@@ -17,6 +17,7 @@ class TierOracle {
   [[nodiscard]] std::uint64_t compared_tiers() const { return compared_tiers_; }
   /// The transactions that were open at the end of a tier, summed over the commits.
   [[nodiscard]] std::uint64_t spanning_transactions() const { return spanning_transactions_; }
+  [[nodiscard]] std::uint64_t merges() const { return merges_; }
   [[nodiscard]] std::uint64_t pages() const { return pages_; }
 
  private:
@@ -34,6 +35,7 @@ class TierOracle {
   std::map<TopicPartitionId, Tier> tiers_;
   std::uint64_t spanning_transactions_ = 0;
   std::uint64_t pages_ = 0;
+  std::uint64_t merges_ = 0;
   std::uint64_t compared_tiers_ = 0;
 };
 

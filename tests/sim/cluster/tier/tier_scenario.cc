@@ -149,6 +149,7 @@ void TierScenario::check_last() {
 void TierScenario::add_counts(EventCounts& counts) const {
   counts.add("replica without its oldest records", trimmed_replicas_);
   counts.add("transaction across the end of a tier", oracle_.spanning_transactions());
+  counts.add("merged tier read again", oracle_.merges());
   counts.add("page of a manifest", oracle_.pages());
   counts.add("compacted tier compared", oracle_.compared_tiers());
   counts.add("disks of a tiered cluster lost", has_lost_disks_ ? 1 : 0);

@@ -24,7 +24,7 @@ Response await_response(sim::BrokerHarness& broker, std::int16_t version, const 
 inline kafka::ManageBackupsResponse manage(sim::BrokerHarness& broker, kafka::BackupAction action,
                                            kafka::ManageBackupsRequest request = {}) {
   request.action = static_cast<std::int8_t>(action);
-  request.timeout_ms = request.replaces ? 20'000 : 6'000;  // the last backup may take 10 s
+  request.timeout_ms = request.replaces ? 40'000 : 6'000;  // the last backup may take 20 s
   return await_response<kafka::ManageBackupsResponse>(broker, 0, request);
 }
 
@@ -46,11 +46,21 @@ struct BackupNode : TieredNode {
   std::string run(kafka::BackupAction action, const kafka::ManageBackupsRequest& request = {}) {
     return trouble_in(manage(broker, action, request));
   }
-  void delete_topic(const std::string& name = "t") {
-    const kafka::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = 30'000};
-    REQUIRE(await_response<kafka::DeleteTopicsResponse>(broker, 5, request)
-                .responses.at(0)
-                .error_code == kOk);
+  /// Returns the warning.
+  std::string delete_topic(const std::string& name = "t") {
+    const kafka::DeleteTopicsRequest request{.topic_names = {name}, .timeout_ms = 50'000};
+    const auto row =
+        await_response<kafka::DeleteTopicsResponse>(broker, 5, request).responses.at(0);
+    REQUIRE(row.error_code == kOk);
+    return row.error_message.value_or("");
+  }
+  [[nodiscard]] bool bucket_contains(std::string_view text) const {
+    return std::ranges::any_of(broker.bucket.objects, [&](const auto& each) {
+      return as_text(each.second.view()).find(text) != std::string_view::npos;
+    });
+  }
+  std::uint64_t& requests(storage::ObjectOperation operation) {
+    return broker.bucket.request_counts[operation];
   }
   void set_for_cluster(const std::string& name, const std::string& value) {
     broker.commit({controller::ConfigRecord{std::nullopt, name, value}});

@@ -1,4 +1,5 @@
 #include "broker/backup/backup_host.h"
+#include "proto/kafka/messages/delete_records.h"
 #include "tests/unit/broker/backup/backup_node.h"
 
 namespace millrace::broker {
@@ -11,7 +12,7 @@ TEST_CASE(
   BackupNode node;
   node.write(50);
   node.delete_topic();
-  node.broker.create_topic("t");
+  node.broker.create_topic("t", 1, {{"remote.storage.enable", "true"}});
   REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}), "--replace");
   REQUIRE(node.run(BackupAction::kRestoreTopic,
@@ -93,7 +94,7 @@ TEST_CASE("a backup is partial while a transaction is open, and fails without th
   REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
   node.broker.bucket.is_down = true;
   REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "the bucket is down");
-  node.delete_topic();
+  REQUIRE_CONTAINS(node.delete_topic(), "lacks its records and offsets of the last");
   node.broker.bucket.is_down = false;
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}),
                    "not made for its deletion");
@@ -101,10 +102,13 @@ TEST_CASE("a backup is partial while a transaction is open, and fails without th
 }
 
 TEST_CASE("a topic is not replaced while its last backup lacks records") {
-  BackupNode node;
+  sim::BrokerOptions options = TieredNode::options(3200);
+  options.older_version = controller::kTierVersion;  // without tails
+  BackupNode node({}, options);
   node.write(5);
   const std::int64_t time = manage(node.broker, BackupAction::kBackUp).backups.at(0).time_ms;
   Transactor producer(node, true);
+  REQUIRE(producer.init(60'000) == kOk);
   producer.topic = "t";
   producer.write();
   const kafka::ManageBackupsRequest request{.time_ms = time, .topics = {"t"}, .replaces = true};
@@ -115,6 +119,82 @@ TEST_CASE("a topic is not replaced while its last backup lacks records") {
   REQUIRE(sim::produce(node.broker, {}, {}, 12).error_code == kOk);
   REQUIRE(node.run(BackupAction::kRestoreTopic, request) == kNoTrouble);
   REQUIRE(node.offset(-1) == 5);
+}
+
+TEST_CASE("a topic without backups is replaced only if its loss is accepted") {
+  BackupNode node;
+  node.write(5);
+  const std::int64_t time = manage(node.broker, BackupAction::kBackUp).backups.at(0).time_ms;
+  kafka::ManageBackupsRequest request{.time_ms = time,
+                                      .topics = {"twin"},
+                                      .replaces = true,
+                                      .validate_only = GENERATE(false, true)};
+  REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, request), "--accept-loss");
+  REQUIRE(node.offset(-1, "twin") == 5);
+  request.accepts_loss = true;
+  REQUIRE(node.run(BackupAction::kRestoreTopic, request) == kNoTrouble);
+  REQUIRE(node.offset(-1, "twin") == (request.validate_only ? 5 : 0));
+}
+
+TEST_CASE("a restored group continues at the log start offset if its saved offset lies below") {
+  BackupNode node;
+  const TopicId orders = node.broker.topic("orders").id;
+  node.broker.commit({controller::ConfigRecord{orders, "remote.storage.enable", "true"}});
+  sim::produce(node.broker, {.topic = "orders", .partition = 1}, {.records = 9}, 12);
+  REQUIRE(node.commit(2) == kOk);
+  await_response<kafka::DeleteRecordsResponse>(
+      node.broker, 2,
+      kafka::DeleteRecordsRequest{{{"orders", {{PartitionIndex(1), Offset(5)}}}}, 30'000});
+  node.delete_topic("orders");
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"orders"}}) == kNoTrouble);
+  REQUIRE(node.committed() == Offset(5));
+}
+
+TEST_CASE("a topic is restored with settings that a new one could not have") {
+  BackupNode node;
+  node.broker.create_topic("long", 1,
+                           {{"remote.storage.enable", "true"}, {"local.retention.ms", "86400000"}});
+  node.set_for_cluster("log.retention.ms", "3600000");
+  node.delete_topic("long");
+  REQUIRE(node.run(BackupAction::kRestoreTopic, {.topics = {"long"}}) == kNoTrouble);
+  REQUIRE(node.broker.topic("long").configs.at("local.retention.ms") == "86400000");
+}
+
+TEST_CASE("a verification names an object that is truncated or archived") {
+  BackupNode node;
+  node.write(GENERATE(1, 300));  // in a shared object, or in its own with several ranges
+  REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
+  REQUIRE(node.run(BackupAction::kVerify) == kNoTrouble);
+  const std::string name = node.objects(".data").back();
+  node.broker.bucket.archived = {name};
+  REQUIRE_CONTAINS(node.run(BackupAction::kVerify), name + " is archived");
+  node.broker.bucket.archived.clear();
+  node.broker.bucket.objects[name] = {};
+  REQUIRE_CONTAINS(node.run(BackupAction::kVerify), name);
+}
+
+TEST_CASE("an ACL that denies reading or deleting a topic refuses its restore") {
+  AclAuthorizer authorizer({.allow_without_acls = true});
+  sim::BrokerOptions options = TieredNode::options(3200);
+  options.shards = 1;
+  options.authorizer = &authorizer;
+  BackupNode node({}, options);
+  const std::int64_t time = manage(node.broker, BackupAction::kBackUp).backups.at(0).time_ms;
+  const auto [operation, topic] = GENERATE(
+      table<Operation, std::string>({{Operation::kRead, "t"}, {Operation::kDelete, "twin"}}));
+  node.broker.commit({controller::AclRecord{{.name = topic,
+                                             .principal = "User:*",
+                                             .host = "*",
+                                             .operation = operation,
+                                             .permission = controller::Permission::kDeny}}});
+  const kafka::ManageBackupsRequest request{
+      .time_ms = time, .topics = {"t"}, .new_name = "twin", .replaces = true, .accepts_loss = true};
+  REQUIRE(manage(node.broker, BackupAction::kRestoreTopic, request).error_code ==
+          KafkaError::kTopicAuthorizationFailed);
+  REQUIRE(node.broker.audit.back().resource == "Topic:" + topic);
+  REQUIRE(node.run(BackupAction::kRestoreTopic,
+                   {.time_ms = time, .topics = {"twin"}, .new_name = "copy"}) == kNoTrouble);
+  REQUIRE_CONTAINS(node.broker.audit.back().rule, "topic restore of twin as copy");
 }
 
 TEST_CASE("a repeated cluster restore names the topics that are of another backup") {
@@ -130,9 +210,11 @@ TEST_CASE("a repeated cluster restore names the topics that are of another backu
   Fixture fresh(options);
   fresh.broker.bucket = old.broker.bucket;
   const auto restore = [&](std::int64_t time) {
-    return trouble_in(manage(
-        fresh.broker, BackupAction::kRestoreCluster,
-        {.store = old.broker.image().tier_store().to_string(), .time_ms = time, .replaces = true}));
+    return trouble_in(manage(fresh.broker, BackupAction::kRestoreCluster,
+                             {.store = old.broker.image().tier_store().to_string(),
+                              .time_ms = time,
+                              .replaces = true,
+                              .accepts_loss = true}));
   };
   REQUIRE(restore(first) == kNoTrouble);
   REQUIRE(restore(first) == kNoTrouble);
@@ -198,8 +280,9 @@ TEST_CASE(
       trouble_in(manage(fresh.broker, BackupAction::kRestoreCluster, {.store = store})), "not new");
   fresh.broker.commit({controller::RemoveTopicRecord{stranger}});
   const bool is_drill = GENERATE(false, true);
-  REQUIRE(trouble_in(manage(fresh.broker, BackupAction::kRestoreCluster,
-                            {.store = store, .replaces = true, .is_drill = is_drill})) ==
+  REQUIRE(trouble_in(manage(
+              fresh.broker, BackupAction::kRestoreCluster,
+              {.store = store, .replaces = true, .is_drill = is_drill, .accepts_loss = true})) ==
           kNoTrouble);
   REQUIRE(sim::list_offset(fresh.broker, "t", -1).offset == Offset(5));
   REQUIRE(fresh.committed() == Offset(0));  // its topic was not tiered
@@ -218,7 +301,7 @@ TEST_CASE(
   Fixture third(options);
   third.broker.bucket = fresh.broker.bucket;
   REQUIRE(trouble_in(manage(third.broker, BackupAction::kRestoreCluster,
-                            {.store = store, .replaces = true}))
+                            {.store = store, .replaces = true, .accepts_loss = true}))
               .empty() == is_drill);
 }
 

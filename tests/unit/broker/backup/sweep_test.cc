@@ -21,7 +21,7 @@ TEST_CASE(
   node.wait(30);
   REQUIRE(node.objects(".data") == data);
   objects.insert(std::move(manifest));
-  node.wait(15);
+  node.wait(25);
   REQUIRE(node.objects(".data").size() == 1);
   REQUIRE(node.objects(".txt").size() == 1);
   REQUIRE(node.objects(".complete").size() < 12);

@@ -37,9 +37,26 @@ TEST_CASE("tier: a consumer that reads on takes about five GETs for an object") 
   REQUIRE((gets >= 40 && gets <= 56));
 }
 
+TEST_CASE("tier: a slow consumer makes the node download each block once") {
+  TieredNode node({}, 5440);
+  node.write(96);
+  node.wait(70);
+  const auto fetched_bytes = [&] {
+    return node.broker.shard(0).counters().remote_fetches.bytes +
+           node.broker.shard(1).counters().remote_fetches.bytes;
+  };
+  std::uint64_t stored_bytes = fetched_bytes();
+  for (const auto& [name, body] : node.broker.bucket.objects) stored_bytes += body.size();
+  for (int offset = 0; offset < 96; ++offset) {
+    REQUIRE_FALSE(node.fetch(offset).records->empty());
+    node.wait(4);
+  }
+  REQUIRE(fetched_bytes() <= stored_bytes);
+}
+
 TEST_CASE("tier: a missing or corrupt object is an error, and never a skip") {
   TieredNode node;
-  node.write(1);
+  node.write(15);  // too many for a shared object
   node.wait(70);
   const char* const suffix = GENERATE(".data", ".manifest");
   auto& objects = node.broker.bucket.objects;

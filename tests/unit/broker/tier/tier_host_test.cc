@@ -78,6 +78,38 @@ TEST_CASE("tier: retention counts each byte of both tiers once") {
   REQUIRE(node.tier().is_empty());
 }
 
+TEST_CASE("tier: retention goes on after a restart while the bucket is down") {
+  TieredNode node(TieredNode::Configs{{"segment.bytes", "1000"}});
+  node.write(30);
+  node.wait();
+  node.broker.bucket.is_down = true;
+  node.broker.restart(false);
+  node.write(30);
+  node.wait();
+  REQUIRE(node.offset(-2) == 0);
+  node.set("retention.ms", "1000");
+  node.wait();
+  REQUIRE(node.offset(-4) == 60);
+}
+
+TEST_CASE("tier: an upload ends although DeleteRecords keeps passing the tier's end") {
+  TieredNode node;
+  node.wait();
+  node.write(10);
+  node.broker.bucket_responds = false;
+  node.wait(3);
+  node.broker.send(node.broker.connect(), 2,
+                   kafka::DeleteRecordsRequest{{{"t", {{PartitionIndex(0), Offset(3)}}}}, 30'000});
+  node.wait(1);
+  REQUIRE(node.tier().end == Offset(3));
+  node.broker.bucket_responds = true;
+  node.wait(3);
+  REQUIRE(node.tier().end == Offset(10));
+  REQUIRE(std::ranges::count_if(node.broker.bucket.objects, [](const auto& each) {
+            return each.first.ends_with(".data");
+          }) == 1);
+}
+
 TEST_CASE("tier: DeleteRecords waits for the controller, and not for the bucket") {
   TieredNode node;
   node.write(10, {.records = 4});
@@ -127,12 +159,13 @@ TEST_CASE("tier: a leader finds the manifests of commits that the metadata has l
   node.write(10);
   node.wait();
   const controller::TierState old = node.tier();
-  node.write(500);
+  const int batches = GENERATE(1, 500);  // into a shared object, or its own
+  node.write(batches);
   node.wait();
-  REQUIRE(node.offset(-4) == 510);
+  REQUIRE(node.offset(-4) == 10 + batches);
   node.broker.commit({controller::TierRecord{node.id, old}});
   node.broker.restart(false);
-  REQUIRE(node.fetch(20).error_code == KafkaError::kKafkaStorageError);
+  REQUIRE(node.fetch(10).error_code == KafkaError::kKafkaStorageError);
   node.wait();
   REQUIRE(node.equals_twin());
 }

@@ -10,7 +10,8 @@ struct TieredNode : Fixture {
   using Configs = std::map<std::string, std::string>;
 
   explicit TieredNode(Configs configs = {}, std::size_t object_bytes = 3200)
-      : Fixture(options(object_bytes)) {
+      : TieredNode(std::move(configs), options(object_bytes)) {}
+  TieredNode(Configs configs, const sim::BrokerOptions& given) : Fixture(given) {
     configs.insert(
         {{"remote.storage.enable", "true"}, {"local.retention.ms", "0"}, {"retention.ms", "-1"}});
     id = {broker.create_topic("t", 1, configs), PartitionIndex(0)};
@@ -20,6 +21,7 @@ struct TieredNode : Fixture {
   static sim::BrokerOptions options(std::size_t object_bytes) {
     TierMemory memory(8 << 20);
     memory.object_bytes = object_bytes;
+    memory.checked_objects_max = 4;
     return {.shards = 2,
             .settings = {{"remote.log.storage.system.enable", "true"},
                          {"log.retention.check.interval.ms", "1000"},

@@ -190,6 +190,18 @@ TEST_CASE("settings that contradict tiered storage are refused") {
                                               {"remote.log.copy.disable", "true"},
                                               {kRemoteStorageEnable, "false"}})
     REQUIRE(cluster.alter({{name, value}}).find(name) != std::string::npos);
+  // Tools that declare a topic's settings replace all of them, or delete those that they do not
+  // know.
+  const std::string topic = "t";
+  for (const bool replaces_all : {false, true}) {
+    AlterConfig change{
+        ConfigResource::kTopic, topic, {{"retention.ms", ConfigOperation::kSet, "5000"}}};
+    if (!replaces_all)
+      change.changes.push_back({kRemoteStorageEnable, ConfigOperation::kDelete, {}});
+    cluster.run(AlterConfigs{.resources = {change}, .replace_all = replaces_all});
+    REQUIRE(cluster.controller.committed()->topic(topic)->configs.at("retention.ms") == "5000");
+    REQUIRE(cluster.controller.committed()->topic(topic)->is_backed_up());
+  }
   REQUIRE(cluster.alter({{kRemoteStorageEnable, "false"}, {"remote.log.delete.on.disable", "true"}})
               .empty());
 }
