@@ -158,6 +158,20 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_5() {
   };
 }
 
+/// What version 6 added.
+std::vector<std::pair<std::string, MetadataTransaction>> version_6() {
+  return {
+      {"shared_tier",
+       {TierRecord{{TopicId(id(12)), PartitionIndex(0)},
+                   TierState{Offset(8), Offset(5), Offset(4), Offset(11), LeaderEpoch(2),
+                             "1-a.data", 77, false, 300, 900, TimestampMs(0),
+                             TierTail{Offset(14), LeaderEpoch(3), "14-a.tail", 80}}}}},
+      {"deletion_backup",
+       {BackupRecord{
+           Backup{.number = Offset(6), .name = "a.deletion", .deleted_topics = {"orders"}}}}},
+  };
+}
+
 std::vector<std::pair<std::string, SnapshotPart>> snapshot_version_1() {
   return {
       {"header", SnapshotHeader{Offset(12), LeaderEpoch(1)}},
@@ -243,7 +257,9 @@ ImagePtr read_recorded(ImagePtr image, const std::string& version,
 TEST_CASE("entries are read, and written, as they were recorded") {
   const auto image = read_recorded(MetadataImage::empty(), "1", version_1());
   const auto of_version_3 = read_recorded(read_recorded(image, "2", version_2()), "3", version_3());
-  read_recorded(read_recorded(of_version_3, "4", version_4()), "5", version_5());
+  const auto of_version_5 =
+      read_recorded(read_recorded(of_version_3, "4", version_4()), "5", version_5());
+  read_recorded(of_version_5, "6", version_6());
 }
 
 TEST_CASE("an entry carries the lowest version that knows it") {
@@ -257,6 +273,7 @@ TEST_CASE("an entry carries the lowest version that knows it") {
   for (const auto& [name, records] : version_3()) REQUIRE(version(records) == 3);
   for (const auto& [name, records] : version_4()) REQUIRE(version(records) == 4);
   for (const auto& [name, records] : version_5()) REQUIRE(version(records) == 5);
+  for (const auto& [name, records] : version_6()) REQUIRE(version(records) == 6);
 }
 
 TEST_CASE("snapshots of version 1 are read, and written, as they were recorded") {
