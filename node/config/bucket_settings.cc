@@ -26,7 +26,8 @@ Result<std::optional<S3Location>> bucket_of(const Settings& settings) {
       {settings.text("millrace.s3.addressing"), settings.text("millrace.s3.encryption"),
        settings.text("millrace.s3.kms.key.id")});
   if (!location)
-    return fail(ErrorCode::kInvalidConfig, "the millrace.s3 settings: " + location.error().message);
+    return fail(ErrorCode::kInvalidConfig,
+                "millrace.s3.url or another millrace.s3 setting: " + location.error().message);
   return std::optional(std::move(*location));
 }
 
