@@ -70,10 +70,10 @@ std::optional<std::string> describe_loss(HandlerContext& context, const controll
     const auto age =
         std::chrono::milliseconds(std::max<std::int64_t>(0, context.now().wall - newest));
     return "its last backup has failed, so " +
-           (newest == kNoTimestamp
-                ? std::string("it cannot be restored")
-                : fmt::format("a restore lacks its records and offsets of the last {}, at least",
-                              age_text(age))) +
+           (newest == kNoTimestamp ? std::string("it cannot be restored")
+                                   : fmt::format("a restore lacks all that was written after its "
+                                                 "newest backup, which is {} old",
+                                                 age_text(age))) +
            "; the node's log has the cause";
   }
   if (backup.gaps.empty()) return std::nullopt;

@@ -25,12 +25,14 @@ std::optional<std::int64_t> limit_in(const std::optional<std::string>& text) {
   return number < 0 ? INT64_MAX : number;
 }
 
-/// A user who may not describe the cluster may still see the settings of topics.
-bool has_backed_up_topic(Client& client, const std::vector<std::string>& topics) {
-  if (const auto status = find_backup_status(client)) {
-    return std::ranges::any_of(status->topics, [&](const auto& each) {
-      return each.is_backed_up && (topics.empty() || std::ranges::count(topics, each.name) > 0);
+/// Warns of the other topics, in a cluster with backups. A user who may not describe the cluster
+/// may still see the settings of topics.
+bool has_backed_up_topic(Context& context, Client& client, const std::vector<std::string>& topics) {
+  if (auto status = find_backup_status(client)) {
+    std::erase_if(status->topics, [&](const auto& each) {
+      return !topics.empty() && std::ranges::count(topics, each.name) == 0;
     });
+    return warn_of_missing_backups(context, *status);
   }
   const auto node = client.any_node();
   if (topics.empty() || !node || !(*node)->has(kafka::ApiKey::kManageBackups)) return false;
@@ -57,7 +59,8 @@ bool may_delete_records(const std::vector<DescribedConfig>& current,
 }
 
 void back_up_before_loss(Context& context, Client& client, const std::vector<std::string>& topics) {
-  if (!has_backed_up_topic(client, topics)) return;
+  if (!has_backed_up_topic(context, client, topics)) return;
+  context.io().err << "making a backup first, for up to 30 s\n";
   const auto response =
       send_backup_request(context,
                           {.action = static_cast<std::int8_t>(kafka::BackupAction::kBackUp),
@@ -72,7 +75,8 @@ void back_up_before_loss(Context& context, Client& client, const std::vector<std
   if (!response->gaps.empty())
     context.io().err << fmt::format("warning: the backup is partial: {}\n", response->gaps.front());
   context.io().err << fmt::format(
-      "made a backup first; millrace topic restore --at {} brings the records back\n",
+      "to get the records back: millrace topic restore {} --at {} --as NEW_NAME\n",
+      topics.size() == 1 ? topics.front() : "TOPIC",
       moment_text(TimestampMs(response->backups.front().time_ms)));
 }
 

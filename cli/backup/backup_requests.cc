@@ -1,5 +1,8 @@
 #include "cli/backup/backup_requests.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include "cli/client/explain.h"
 #include "cli/offline/machine.h"
 #include "cli/text/duration.h"
@@ -87,6 +90,15 @@ std::vector<std::string> topics_without_backup(const kafka::ManageBackupsRespons
     if (!topic.is_backed_up) names.push_back(topic.name);
   }
   return names;
+}
+
+bool warn_of_missing_backups(Context& context, const kafka::ManageBackupsResponse& status) {
+  const std::vector<std::string> names = topics_without_backup(status);
+  if (!names.empty())
+    context.io().err << fmt::format(
+        "the records of these topics are not backed up, and cannot be restored: {}\n",
+        fmt::join(names, ", "));
+  return names.size() < status.topics.size();
 }
 
 Json moment_json(std::int64_t ms) {

@@ -25,6 +25,8 @@ Answer<kafka::ManageBackupsResponse> send_backup_request(Context& context,
 std::optional<kafka::ManageBackupsResponse> find_backup_status(Client& client);
 /// The names of the topics whose records are not uploaded.
 std::vector<std::string> topics_without_backup(const kafka::ManageBackupsResponse& response);
+/// Prints those names. Returns whether the response also has a topic with backups.
+bool warn_of_missing_backups(Context& context, const kafka::ManageBackupsResponse& status);
 /// A time as text; null if it is negative.
 Json moment_json(std::int64_t ms);
 

@@ -2,6 +2,7 @@
 
 #include "cli/backup/backup_requests.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/topic_choice.h"
 #include "cli/confirmation.h"
 #include "cli/text/moment.h"
 
@@ -75,10 +76,33 @@ Answer<Outcome> verify_backup(Context& context) {
   return outcome_of_restore(response, "restorable");
 }
 
+/// Names the existing topics whose records --accept-loss gives up.
+Answer<void> warn_of_accepted_loss(Context& context, kafka::ManageBackupsRequest request,
+                                   const std::string& attempted) {
+  request.validate_only = true;
+  CLI_LET(restored, send_backup_request(context, request, attempted));
+  CLI_LET(client, context.client());
+  CLI_LET(existing, named_topics(*client, {}));
+  const auto status = find_backup_status(*client).value_or(kafka::ManageBackupsResponse());
+  for (const auto& topic : restored.topics) {
+    const auto is_named = [&](const auto& each) { return each.name == topic.name; };
+    const auto known = std::ranges::find_if(status.topics, is_named);
+    if (topic.problem.empty() && std::ranges::any_of(existing.topics, is_named) &&
+        (known == status.topics.end() || !known->is_backed_up))
+      context.io().err << fmt::format(
+          "warning: the existing topic {} has no backup; if it is replaced, its records are lost "
+          "for good\n",
+          topic.name);
+  }
+  return {};
+}
+
 Answer<Outcome> run_restore(Context& context, const kafka::ManageBackupsRequest& request,
                             const std::string& subject, const std::string& replaced) {
   if (request.accepts_loss && !request.replaces)
     return problem(usage_problem("--accept-loss", "--accept-loss needs --replace"));
+  if (request.accepts_loss)
+    CLI_TRY(warn_of_accepted_loss(context, request, "cannot restore " + subject));
   if (request.replaces && !request.validate_only)
     CLI_TRY(confirm_deletion(context, replaced, "with all records"));
   CLI_LET(response, send_backup_request(context, request, "cannot restore " + subject));

@@ -202,7 +202,8 @@ Outcome alter_topics(Context& context) {
   if (!client) return Outcome::failed(client.error());
   Outcome outcome;
   if (configs && !invocation.has("--dry-run")) back_up_before_alteration(context, **client);
-  if (std::ranges::count(invocation.all("--delete-config"), "remote.storage.enable") > 0)
+  if (std::ranges::count(invocation.all("--delete-config"), "remote.storage.enable") > 0 &&
+      std::ranges::count(invocation.all("--config"), "remote.log.delete.on.disable=true") == 0)
     outcome.notes.emplace_back(
         "warning: remote.storage.enable=true stays unless remote.log.delete.on.disable=true is "
         "set");

@@ -68,17 +68,12 @@ bool says_not_controller(const DeleteTopicsResponse& response) {
 
 /// In a cluster with backups, a user may expect that every deletion can be undone. Returns whether
 /// one of the topics gets a last backup.
-bool warn_of_missing_backups(Context& context, Client& client) {
+bool check_backups_of_topics(Context& context, Client& client) {
   auto status = find_backup_status(client).value_or(kafka::ManageBackupsResponse());
   std::erase_if(status.topics, [&](const auto& topic) {
     return std::ranges::count(context.invocation().arguments(), topic.name) == 0;
   });
-  const std::vector<std::string> names = topics_without_backup(status);
-  if (!names.empty())
-    context.io().err << fmt::format(
-        "the records of these topics are not backed up, and cannot be restored: {}\n",
-        fmt::join(names, ", "));
-  return names.size() < status.topics.size();
+  return warn_of_missing_backups(context, status);
 }
 
 Answer<DeleteTopicsResponse> send_deletion(Client& client, const Invocation& invocation,
@@ -101,7 +96,7 @@ Outcome delete_topics(Context& context) {
   bool waits_for_backup = false;
   if (invocation.has("--yes") || invocation.has("--dry-run") || context.io().interactive) {
     if (const auto node = (*client)->any_node(); !node) return Outcome::failed(node.error());
-    waits_for_backup = warn_of_missing_backups(context, **client);
+    waits_for_backup = check_backups_of_topics(context, **client);
   }
   if (invocation.has("--dry-run")) return dry_run(**client, invocation);
   const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));

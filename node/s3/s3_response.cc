@@ -55,6 +55,10 @@ S3Failure failure_of(const S3Location& location, storage::ObjectOperation operat
                 S3Retry::kWithLessConcurrency);
   if (error.is_transient())
     return with(ErrorCode::kIo, "the server has failed", S3Retry::kAfterBackoff);
+  if (error.code == "NoSuchBucket" && location.options.addressing == "virtual")
+    return with(ErrorCode::kInvalidConfig,
+                "check that the bucket exists, and that the server supports "
+                "millrace.s3.addressing=virtual");
   const auto* const known = std::ranges::find(kKnownS3Errors, error.code, &KnownS3Error::name);
   if (known != kKnownS3Errors.end()) return with(known->code, known->advice, known->retry);
   if (!error.region.empty() && error.region != location.region)
@@ -77,6 +81,10 @@ S3Failure failure_of(const S3Location& location, storage::ObjectOperation operat
                         ? ", and s3:ListBucket, without which a missing object gives this error too"
                         : ""));
   }
+  if (operation == storage::ObjectOperation::kPut && !location.options.encryption.empty())
+    return with(ErrorCode::kInvalidConfig,
+                "check that the server supports the values of millrace.s3.encryption and "
+                "millrace.s3.kms.key.id");
   return with(ErrorCode::kInvalidConfig,
               fmt::format("check that {} is the S3 server of this bucket", location.host));
 }

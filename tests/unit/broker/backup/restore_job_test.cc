@@ -94,7 +94,7 @@ TEST_CASE("a backup is partial while a transaction is open, and fails without th
   REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
   node.broker.bucket.is_down = true;
   REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "the bucket is down");
-  REQUIRE_CONTAINS(node.delete_topic(), "lacks its records and offsets of the last");
+  REQUIRE_CONTAINS(node.delete_topic(), "after its newest backup");
   node.broker.bucket.is_down = false;
   REQUIRE_CONTAINS(node.run(BackupAction::kRestoreTopic, {.topics = {"t"}}),
                    "not made for its deletion");
