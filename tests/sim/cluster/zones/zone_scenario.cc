@@ -107,6 +107,7 @@ void ZoneScenario::spike() {
   expect_within(
       seconds(30), [&] { return holds_everywhere(is_at_rest); },
       "Z3: the preferred leaders do not return");
+  cluster_.run_for(seconds(1));  // a spike in the middle of their hand-over could lose records
   const int zone = static_cast<int>(random_.below(4));  // 3: between all zones
   const Duration length = std::chrono::milliseconds(random_.between(1'000, 3'000));
   const auto leader_changes = cluster_.oracle().leader_changes();
