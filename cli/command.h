@@ -38,6 +38,7 @@ struct Argument {
   int max = 0;            // -1 for any number
   bool is_topic = false;  // completion offers the cluster's topics
   std::vector<std::string> choices;
+  std::string others;  // the name of those after the first, if they are of another kind
 };
 
 struct Example {

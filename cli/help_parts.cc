@@ -28,7 +28,9 @@ std::string option_description(const Option& option) {
 std::string usage_line(const Command& command) {
   std::string line = "millrace " + command.path;
   const auto& argument = command.argument;
-  if (argument.max != 0) {
+  if (!argument.others.empty()) {
+    line += fmt::format(" {} [{}...]", argument.name, argument.others);
+  } else if (argument.max != 0) {
     const auto name = argument.name + (argument.max < 0 ? "..." : "");
     line += argument.min > 0 ? " " + name : " [" + name + "]";
   }

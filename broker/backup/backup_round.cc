@@ -18,6 +18,8 @@ constexpr int kHighWatermarksPercent = 60;
 constexpr Duration kClosingInterval = std::chrono::milliseconds(2'500);
 /// Only the markers of transactions can move the high watermarks of closed topics.
 constexpr int kRepeatsMax = 10;
+/// Each waits 8 s for a leader of the quorum.
+constexpr int kFailedCommandsMax = 100;
 
 }  // namespace
 
@@ -42,6 +44,8 @@ void BackupRound::on_tick() {
       if (!has_seen_store_) return;
       return options_.deleted_topics.empty() ? check_uploads() : check_last_uploads();
     case Phase::kController:
+      if (const JobIo::Done retry = std::exchange(retry_, nullptr)) retry();
+      return;
     case Phase::kImage:
       return;
   }
@@ -54,9 +58,21 @@ std::string BackupRound::describe_wait() const {
 
 void BackupRound::submit(controller::AlterBackups::Action action, const JobIo::Done& done) {
   phase_ = Phase::kController;
-  io_.submit({controller::AlterBackups{action, store_, context_.shard.now.wall, backup_,
-                                       options_.deleted_topics}},
-             [done](const auto& /*result*/) { done(); });
+  controller::AlterBackups command{action, store_, context_.shard.now.wall, backup_,
+                                   options_.deleted_topics};
+  auto on_result = [this, action, done](const controller::CommandResult& result) {
+    if (!result.error) {
+      if (std::exchange(failed_commands_, 0) > 0) waiting_since_ = context_.now();
+      return done();
+    }
+    // Otherwise the quorum's next leader would delete the topics without a backup.
+    const ErrorCode code = result.error->code;
+    if (options_.deleted_topics.empty() || ++failed_commands_ == kFailedCommandsMax ||
+        (code != ErrorCode::kTimedOut && code != ErrorCode::kNotController))
+      return io_.finish(fail(*result.error));
+    retry_ = [this, action, done] { submit(action, done); };
+  };
+  context_.requests.submit(io_.scope(), {std::move(command)}, std::move(on_result));
 }
 
 void BackupRound::begin() {
@@ -136,6 +152,8 @@ void BackupRound::begin_high_watermarks() {
 void BackupRound::request_high_watermarks() {
   if (context_.now() < next_attempt_) return;
   next_attempt_ = context_.now() + std::chrono::seconds(1);
+  // Records with acks=1 are acknowledged above the high watermark: see awaits_final_end().
+  const std::vector<Offset> offsets(next_closing_ ? 2 : 1, nonce_);
   std::erase_if(without_high_watermark_,
                 [&](const auto& each) { return !is_awaited(each.first.topic_id); });
   for (const auto& [id, epoch] : without_high_watermark_) {
@@ -143,14 +161,14 @@ void BackupRound::request_high_watermarks() {
     if (state.leader == kNoNode) continue;
     context_.shard.output.replica_messages.emplace_back(
         state.leader,
-        LagRequest{id, state.leader_epoch, SessionNumber(context_.shard.index.value()), {nonce_}});
+        LagRequest{id, state.leader_epoch, SessionNumber(context_.shard.index.value()), offsets});
   }
 }
 
 void BackupRound::on_lag(const LagResponse& response) {
   const auto found = without_high_watermark_.find(response.id);
   if (phase_ != Phase::kHighWatermarks || found == without_high_watermark_.end() ||
-      response.leader_epoch < found->second || response.unread.size() != 1 ||
+      response.leader_epoch < found->second || response.unread.empty() ||
       response.unread.front().committed != nonce_)
     return;
   without_high_watermark_.erase(found);
@@ -219,7 +237,9 @@ std::vector<std::string> BackupRound::gaps() const {
     }
   }
   for (const auto& [id, epoch] : without_high_watermark_)
-    add(id.topic_id, fmt::format("-{}: no leader has responded", id.partition.value()));
+    add(id.topic_id, 
+        fmt::format("-{}: no leader has responded{}", id.partition.value(),
+                    next_closing_ ? ", or its newest records are not replicated" : ""));
   for (const auto& [id, end] : awaited_ends_) {
     if (uploaded_end(id) >= end) continue;
     add(id.topic_id,

@@ -82,6 +82,8 @@ class BackupRound final : public BackupJob {
   std::int64_t missing_offsets_ = 0;
   std::optional<std::map<TopicPartitionId, Offset>> previous_ends_;
   int repeats_ = 0;
+  int failed_commands_ = 0;  // in a row
+  JobIo::Done retry_;
 };
 
 }  // namespace millrace::broker

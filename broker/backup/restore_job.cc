@@ -221,8 +221,10 @@ void RestoreJob::on_checked() {
     }
     if (is_repeated_restore(response_.topics[i].name))
       response_.topics[i].problem =
-          "the existing topic was restored recently; to restore it again, choose the backup with "
-          "--at, and use --as or --replace";
+          std::string(
+              "the existing topic was restored recently; to restore it again, choose the backup "
+              "with --at") +
+          (request_.replaces ? "" : ", and use --as or --replace");
     if (response_.topics[i].problem.empty()) restored_topics_.push_back(topics_[i]);
   }
   response_.problems = check_->offset_problems();

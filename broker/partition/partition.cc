@@ -315,6 +315,9 @@ void Partition::handle(NodeId /*from*/, const GroupProgress& progress) {
 void Partition::handle(NodeId from, const LagRequest& request) {
   if (leader() == nullptr || !replica_.has_usable_log() || !replica_.is_high_watermark_current())
     return;
+  if (request.awaits_final_end() && (context_.now.mono >= replica_.awaits_deletion_until ||
+                                     replica_.high_watermark < replica_.log->log_end()))
+    return;
   context_.send_to_node(from, metrics_.lag(request, leader()->retention_groups_end()));
 }
 

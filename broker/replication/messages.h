@@ -106,6 +106,12 @@ struct LagRequest {
   LeaderEpoch leader_epoch;  // the latest one that the coordinator knows
   SessionNumber session;
   std::vector<Offset> committed;
+
+  /// The backup before a deletion names one offset twice, which older nodes accept. The leader
+  /// ignores that request until it refuses records and has committed its whole log.
+  [[nodiscard]] bool awaits_final_end() const {
+    return committed.size() == 2 && committed[0] == committed[1];
+  }
   friend bool operator==(const LagRequest&, const LagRequest&) = default;
 };
 

@@ -185,7 +185,10 @@ void PartitionUploader::upload_next() {
   if (wants_to_merge()) merge_.start();
   if (!wants_to_upload()) return;
   std::optional<storage::TierIndex> base;
-  if (pipeline_.uploads.empty() && !(base = base_index())) return;
+  if (pipeline_.uploads.empty()) {
+    base = base_index();
+    if (!base) return;
+  }
   auto plan = storage::plan_upload(
       *replica_.log, next_offset(), upload_limit(),
       {names().next(storage::TierPart::kFooter, next_offset().value()),

@@ -10,15 +10,8 @@ namespace millrace::broker {
 std::optional<controller::TierState> TierRepair::advance() {
   if (is_listing_ || !backoff_.is_over(context_)) return std::nullopt;
   if (!is_listed_) {
-    // The cluster may have left the store that has the lost uploads.
-    std::vector<Uuid> stores{context_.store()};
-    for (const auto& [store, adopted_at] : context_.backup_status().other_stores)
-      stores.push_back(store);
-    folders_.clear();
-    for (const Uuid& store : stores) {
-      folders_.push_back(storage::partition_prefix(store, replica_.id));
-      folders_.push_back(storage::shared_prefix(store));
-    }
+    folders_ = {std::string(storage::kStoresPrefix)};
+    add_folders_of(context_.store());
     list("");
     return std::nullopt;
   }
@@ -36,6 +29,21 @@ std::optional<controller::TierState> TierRepair::advance() {
               manifest_->name + " does not match the leader's log; move the leadership, or delete "
                                 "the records below the local start"});
   return std::nullopt;
+}
+
+void TierRepair::add_folders_of(const Uuid& store) {
+  folders_.insert(folders_.begin(),
+                  {storage::partition_prefix(store, replica_.id), storage::shared_prefix(store)});
+}
+
+/// The cluster may have left the store that has the lost uploads. A store without its own object
+/// was given up by `backup reset`, and its manifests may name objects that are gone.
+void TierRepair::add_other_stores(const storage::ObjectResponse& stores) {
+  for (const auto& [store, adopted_at] : context_.backup_status().other_stores) {
+    if (std::ranges::count(stores.objects, storage::store_object_name(store),
+                           &storage::ListedObject::name) > 0)
+      add_folders_of(store);
+  }
 }
 
 void TierRepair::list(std::string page_token) {
@@ -64,6 +72,7 @@ std::int64_t TierRepair::first_lost_round() const {
 }
 
 void TierRepair::on_listed(const storage::ObjectResponse& response) {
+  if (folders_.back() == storage::kStoresPrefix) add_other_stores(response);
   const std::int64_t first_round = first_lost_round();
   for (const storage::ListedObject& object : response.objects) {
     const auto name = storage::parse_object_name(object.name);

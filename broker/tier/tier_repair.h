@@ -20,6 +20,8 @@ class TierRepair {
   std::optional<controller::TierState> advance();
 
  private:
+  void add_folders_of(const Uuid& store);
+  void add_other_stores(const storage::ObjectResponse& stores);
   void list(std::string page_token);
   void on_listed(const storage::ObjectResponse& response);
   void consider(const storage::TierEntry& manifest);

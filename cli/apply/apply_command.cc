@@ -218,7 +218,8 @@ Command apply_command() {
           "Shows the changes as a diff, has the cluster validate all of them, and asks for "
           "confirmation; without a terminal it needs --yes. What the files omit stays unchanged, "
           "and no topic is ever deleted. Refuses ACLs that lock you out, and removals that open a "
-          "resource to everyone. millrace export prints such a file. Also works with Apache Kafka.",
+          "resource to everyone. A topic with backups gets one before its retention is lowered. "
+          "millrace export prints such a file. Also works with Apache Kafka.",
       .options = {{.names = "-f,--file",
                    .value = "PATH",
                    .text = "a YAML file, a folder of them, or - for standard input",

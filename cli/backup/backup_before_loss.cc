@@ -25,8 +25,22 @@ std::optional<std::int64_t> limit_in(const std::optional<std::string>& text) {
   return number < 0 ? INT64_MAX : number;
 }
 
-/// Warns of the other topics, in a cluster with backups. A user who may not describe the cluster
-/// may still see the settings of topics.
+}  // namespace
+
+bool may_delete_records(const std::vector<DescribedConfig>& current,
+                        const std::vector<ConfigChange>& changes) {
+  return std::ranges::any_of(changes, [&](const ConfigChange& change) {
+    if (!decides_retention(change.name) || change.name == "log.retention.check.interval.ms")
+      return false;
+    const auto found = std::ranges::find(current, change.name, &DescribedConfig::name);
+    if (found == current.end()) return true;
+    const auto before = limit_in(found->value);
+    const auto after = limit_in(change.value);
+    return before && after ? *after < *before : found->value != change.value;
+  });
+}
+
+/// A user who may not describe the cluster may still see the settings of topics.
 bool has_backed_up_topic(Context& context, Client& client, const std::vector<std::string>& topics) {
   if (auto status = find_backup_status(client)) {
     std::erase_if(status->topics, [&](const auto& each) {
@@ -41,21 +55,6 @@ bool has_backed_up_topic(Context& context, Client& client, const std::vector<std
            const auto found = each.second.overrides.find("remote.storage.enable");
            return found != each.second.overrides.end() && found->second == "true";
          });
-}
-
-}  // namespace
-
-bool may_delete_records(const std::vector<DescribedConfig>& current,
-                        const std::vector<ConfigChange>& changes) {
-  return std::ranges::any_of(changes, [&](const ConfigChange& change) {
-    if (!decides_retention(change.name) || change.name == "log.retention.check.interval.ms")
-      return false;
-    const auto found = std::ranges::find(current, change.name, &DescribedConfig::name);
-    if (found == current.end()) return true;
-    const auto before = limit_in(found->value);
-    const auto after = limit_in(change.value);
-    return before && after ? *after < *before : found->value != change.value;
-  });
 }
 
 void back_up_before_loss(Context& context, Client& client, const std::vector<std::string>& topics) {

@@ -10,6 +10,9 @@ namespace millrace::cli {
 bool may_delete_records(const std::vector<DescribedConfig>& current,
                         const std::vector<ConfigChange>& changes);
 
+/// `topics` is empty for all. In a cluster with backups, it warns of the topics that have none.
+bool has_backed_up_topic(Context& context, Client& client, const std::vector<std::string>& topics);
+
 /// Makes a backup if one of the topics is backed up; `topics` is empty for all. It prints the
 /// backup's time, or a warning if it fails or is not allowed.
 void back_up_before_loss(Context& context, Client& client, const std::vector<std::string>& topics);

@@ -2,6 +2,7 @@
 
 #include "cli/backup/backup_requests.h"
 #include "cli/backup/tier_view.h"
+#include "cli/client/explain.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
 #include "cli/commands/topic_choice.h"
@@ -168,21 +169,35 @@ void warn_of_lost_records(Context& context, Client& client) {
   }
 }
 
+/// One node with a wrong millrace.s3.url must not make the cluster give up its store.
+Answer<void> check_reset_on_all_nodes(Client& client, kafka::ManageBackupsRequest request) {
+  request.validate_only = true;
+  CLI_LET(cluster, client.cluster_metadata());
+  for (const auto& broker : cluster.brokers) {
+    CLI_LET(node, client.advertised_node(cluster, broker.node_id));
+    CLI_LET(response, node->ask_long<kafka::ManageBackupsResponse>(
+                          [&](std::int16_t) { return request; }, false,
+                          std::chrono::milliseconds(request.timeout_ms)));
+    if (response.error_code != kafka::KafkaError::kNone)
+      return problem(refused_by_node(
+          response.error_code, response.error_message.value_or(""), to_string(broker.node_id),
+          fmt::format("node {} cannot begin a new store", to_string(broker.node_id))));
+  }
+  return {};
+}
+
 Answer<Outcome> reset_store(Context& context) {
-  constexpr const char* kAttempted = "cannot begin a new store";
   CLI_LET(request, backup_request(context.invocation(), BackupAction::kResetStore));
   CLI_LET(client, context.client());
-  const bool is_dry = std::exchange(request.validate_only, true);
-  CLI_TRY(send_backup_request(context, request, kAttempted));
+  CLI_TRY(check_reset_on_all_nodes(*client, request));
   warn_of_lost_records(context, *client);
   Outcome outcome;
-  if (is_dry) {
+  if (request.validate_only) {
     outcome.items.push_back({{"store", Json()}, {"result", "would reset"}});
     return outcome;
   }
   CLI_TRY(confirm_deletion(context, "all backups", "and the records that are on no leader's disk"));
-  request.validate_only = false;
-  CLI_LET(response, send_backup_request(context, request, kAttempted));
+  CLI_LET(response, send_backup_request(context, request, "cannot begin a new store"));
   outcome.items.push_back({{"store", response.store}, {"result", "reset"}});
   outcome.notes.emplace_back(
       "the leaders upload their records again; millrace backup now --wait 1h waits for that");
@@ -197,10 +212,8 @@ Command backup_reset_command() {
       .summary = "Start over in a bucket that lacks this cluster's objects",
       .details =
           "For a bucket that was lost or emptied, or after all nodes have got a new one. The "
-          "cluster "
-          "forgets its backups and the records that were only in the old bucket, takes a new "
-          "store, "
-          "and uploads what its disks have.",
+          "cluster forgets its backups and the records that were only in the old bucket, takes a "
+          "new store, and uploads what its disks have.",
       .options = {yes_option(),
                   {.names = "--dry-run",
                    .text = "show which records would be lost, change nothing",

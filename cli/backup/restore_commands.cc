@@ -213,10 +213,11 @@ Command backup_restore_command() {
           "The new cluster needs the same millrace.s3.url, or a copy of the objects. After an "
           "interruption, repeat the command.",
       .argument = {.name = "STORE",
-                   .text = "the lost cluster, from millrace backup list --stores; names that "
-                           "follow choose its topics",
+                   .text = "the lost cluster, from millrace backup list --stores; then the topics "
+                           "to restore, all if omitted",
                    .min = 1,
-                   .max = -1},
+                   .max = -1,
+                   .others = "TOPIC"},
       .options =
           restore_options({{.names = "--drill",
                             .text = "for a trial, also on fewer nodes: the old cluster keeps "

@@ -113,7 +113,8 @@ Command config_set_command() {
       .summary = "Change settings of the cluster, a node or a group",
       .details =
           "Applies all changes or none. They need no restart, and persist across restarts. Times "
-          "and sizes may have units. millrace topic alter changes the settings of a topic.",
+          "and sizes may have units. millrace topic alter changes the settings of a topic. A "
+          "cluster with backups makes one before a retention is lowered.",
       .argument = {.name = "NAME=VALUE", .text = "settings to change", .min = 1, .max = -1},
       .options = config_change_options(),
       .shape = config_change_shape(),

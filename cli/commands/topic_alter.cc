@@ -225,7 +225,8 @@ Command topic_alter_command() {
       .details =
           "Settings that are not named stay as they are. Partitions can be added, never "
           "taken away; records with a key may then go to another partition than before. New "
-          "replicas catch up behind live traffic, and leave only when enough others are in sync.",
+          "replicas catch up behind live traffic, and leave only when enough others are in sync. A "
+          "topic with backups gets one before its retention is lowered.",
       .argument = {.name = "NAME", .text = "topic to change", .min = 1, .max = 1, .is_topic = true},
       .options = {regex_option(),
                   {.names = "-c,--config",

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "cli/backup/backup_requests.h"
+#include "cli/backup/backup_before_loss.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_items.h"
@@ -66,16 +66,6 @@ bool says_not_controller(const DeleteTopicsResponse& response) {
   });
 }
 
-/// In a cluster with backups, a user may expect that every deletion can be undone. Returns whether
-/// one of the topics gets a last backup.
-bool check_backups_of_topics(Context& context, Client& client) {
-  auto status = find_backup_status(client).value_or(kafka::ManageBackupsResponse());
-  std::erase_if(status.topics, [&](const auto& topic) {
-    return std::ranges::count(context.invocation().arguments(), topic.name) == 0;
-  });
-  return warn_of_missing_backups(context, status);
-}
-
 Answer<DeleteTopicsResponse> send_deletion(Client& client, const Invocation& invocation,
                                            bool waits_for_backup) {
   constexpr std::chrono::milliseconds kLastBackupTimeMax = std::chrono::hours(1);
@@ -96,7 +86,7 @@ Outcome delete_topics(Context& context) {
   bool waits_for_backup = false;
   if (invocation.has("--yes") || invocation.has("--dry-run") || context.io().interactive) {
     if (const auto node = (*client)->any_node(); !node) return Outcome::failed(node.error());
-    waits_for_backup = check_backups_of_topics(context, **client);
+    waits_for_backup = has_backed_up_topic(context, **client, invocation.arguments());
   }
   if (invocation.has("--dry-run")) return dry_run(**client, invocation);
   const auto names = fmt::format("{}", fmt::join(invocation.arguments(), ", "));

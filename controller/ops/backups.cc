@@ -10,6 +10,9 @@ namespace millrace::controller {
 
 namespace {
 
+/// Beyond kUnscheduledBackupsMax, so that other unscheduled backups leave room for deletions.
+constexpr std::size_t kBackupsForDeletions = 2'000;
+
 /// Returns the newest complete backup that is old enough to be the oldest. Too many backups make
 /// the oldest one expire in any case.
 Offset next_kept_from(const BackupCatalog& catalog, const BackupSchedule& schedule,
@@ -58,13 +61,14 @@ Status begin_backup(const Context& context, const AlterBackups& command, BackupS
     if (wanted.round != status.round + 1)
       return fail(ErrorCode::kAlreadyExists, "another node has begun this backup");
     begin_backup_round(context, command.time, status, records);
-  } else if (std::cmp_greater_equal(
-                 std::ranges::count_if(context.image.backups().all(), is_unscheduled),
-                 kUnscheduledBackupsMax)) {
-    return fail(
-        ErrorCode::kPolicyViolation,
-        fmt::format("{} unscheduled backups are kept already; wait for the next scheduled one",
-                    kUnscheduledBackupsMax));
+  } else if (const std::size_t limit =
+                 kUnscheduledBackupsMax + (command.topics.empty() ? 0 : kBackupsForDeletions);
+             std::cmp_greater_equal(
+                 std::ranges::count_if(context.image.backups().all(), is_unscheduled), limit)) {
+    return fail(ErrorCode::kPolicyViolation,
+                fmt::format("{} unscheduled backups are kept already; wait until some expire, or "
+                            "lower millrace.backup.keep.ms",
+                            limit));
   }
   if (status.first_time == kNoTimestamp) status.first_time = command.time;
   status.interval_ms = BackupSchedule(context.settings).interval_ms;

@@ -5,6 +5,7 @@ import dataclasses
 import os
 import re
 import shutil
+import signal
 import unittest
 
 import confluent_kafka
@@ -97,6 +98,20 @@ class BackupsTest(unittest.TestCase):
         self.millrace("topic", "restore", "orders", "--replace", "--yes", "--wait", "40s")
         self.millrace("produce", "orders", stdin=lines(100, 110))
         self.assertEqual(self.consume("orders", 70), lines(40, 110))
+
+    def test_a_deletion_keeps_records_that_only_the_leader_has_acknowledged(self):
+        self.start(3)
+        self.millrace("backup", "enable")
+        self.millrace("topic", "create", "orders", "-p", "1", "-c", "min.insync.replicas=3")
+        [partition] = self.cluster.items(self.cluster.address, "topic", "describe", "orders")[0]["partitions"]
+        quorum_leader = self.cluster.items(self.cluster.address, "quorum", "describe")[0]["leader_id"]
+        leader = self.cluster.node(partition["leader"])
+        follower = self.cluster.node(min(set(partition["replicas"]) - {partition["leader"], quorum_leader}))
+        follower.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(follower.process.send_signal, signal.SIGCONT)
+        harness.run(["kcat", "-P", "-b", leader.address, "-t", "orders", "-X", "acks=1"], stdin=lines(0, 100))
+        deletion = leader.millrace("topic", "delete", "orders", "--yes")
+        self.assertIn("orders-0: no leader has responded, or its newest records are not replicated", deletion.stderr)
 
     def test_records_behind_an_open_transaction_survive_the_deletion_and_the_loss_of_the_bucket(self):
         self.start(3)

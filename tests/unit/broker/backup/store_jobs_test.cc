@@ -12,7 +12,11 @@ TEST_CASE("a cluster notices an emptied bucket, and starts over with what its di
   REQUIRE(node.run(BackupAction::kBackUp) == kNoTrouble);
   node.wait();
   REQUIRE_CONTAINS(node.run(BackupAction::kResetStore), "has this cluster's store");
-  node.broker.bucket.objects.clear();
+  // A lifecycle rule may have spared the newest manifests.
+  const bool keeps_manifests = GENERATE(false, true);
+  std::erase_if(node.broker.bucket.objects, [&](const auto& each) {
+    return !keeps_manifests || !each.first.ends_with(".manifest");
+  });
   REQUIRE_CONTAINS(node.run(BackupAction::kBackUp), "millrace backup reset");
   REQUIRE_CONTAINS(node.run(BackupAction::kListStores, {.validate_only = true}),
                    "millrace backup reset");

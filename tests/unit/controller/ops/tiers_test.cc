@@ -116,11 +116,12 @@ TEST_CASE("a commit with an object from below the floor is skipped") {
   }
 }
 
-TEST_CASE("unscheduled backups are limited, and do not stop the scheduled ones") {
+TEST_CASE("unscheduled backups are limited, and stop neither scheduled ones nor deletions") {
   TieredCluster cluster;
   for (std::size_t i = 0; i <= kUnscheduledBackupsMax; ++i)
     REQUIRE(cluster.run(AlterBackups{.backup = {.ticket = i + 100}}).error.has_value() ==
             (i == kUnscheduledBackupsMax));
+  REQUIRE_FALSE(cluster.run(AlterBackups{.backup = {.ticket = 1}, .topics = {TopicId()}}).error);
   back_up(cluster, 0);
 }
 
