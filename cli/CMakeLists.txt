@@ -10,6 +10,6 @@ target_link_libraries(millrace PRIVATE millrace_cli)
 
 # Files of deploy/ that the command prints: cli/shipped_file.h.
 set(shipped aws/custom_resources.py aws/node.yaml aws/prices.properties aws/stack.yaml aws/vpc-existing.yaml aws/vpc-new.yaml
-            monitoring/dashboard.json monitoring/prometheus.yml monitoring/rules.yml)
+            monitoring/dashboard.json monitoring/ec2-discovery.yml monitoring/prometheus.yml monitoring/rules.yml)
 list(TRANSFORM shipped PREPEND ${CMAKE_SOURCE_DIR}/deploy/ OUTPUT_VARIABLE shipped_paths)
 millrace_embed(millrace_cli cli/shipped_file.h millrace::cli::shipped_files NAMES ${shipped} PATHS ${shipped_paths})

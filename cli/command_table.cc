@@ -62,6 +62,9 @@ const std::vector<Command>& all_commands() {
       node_remove_command(),
       node_disks_command(),
       node_log_level_command(),
+      maintenance_begin_command(),
+      maintenance_end_command(),
+      maintenance_status_command(),
       config_show_command(),
       config_set_command(),
       config_unset_command(),
@@ -103,6 +106,11 @@ const std::vector<Command>& all_commands() {
       capacity_prices_command(),
       capacity_traffic_command(),
       aws_create_command(),
+      aws_update_command(),
+      aws_status_command(),
+      aws_restart_command(),
+      aws_logs_command(),
+      aws_console_command(),
       aws_shell_command(),
       aws_purge_command(),
       aws_template_command(),
@@ -124,6 +132,7 @@ const std::vector<Noun>& all_nouns() {
       {"tier", "manage the cluster's stores in the bucket"},
       {"cluster", "inspect the cluster as a whole, and rebalance it"},
       {"node", "list, drain and remove nodes"},
+      {"maintenance", "let one node at a time stop"},
       {"config", "show and change the settings of nodes and of the cluster"},
       {"feature", "show and raise millrace.version, after an upgrade"},
       {"user", "create, list and delete SASL users, and change their passwords"},
@@ -135,7 +144,7 @@ const std::vector<Noun>& all_nouns() {
       {"tls", "make the certificates of nodes"},
       {"metrics", "print alert rules, a dashboard and a scrape configuration"},
       {"capacity", "work out nodes, disks and monthly cost"},
-      {"aws", "create a cluster in three AWS zones, and clean up after it"},
+      {"aws", "create and operate a cluster in three AWS zones"},
   };
   return nouns;
 }

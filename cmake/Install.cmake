@@ -4,7 +4,9 @@ include(GNUInstallDirs)
 
 install(TARGETS millraced millrace RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(DIRECTORY docs/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/millrace)
-install(DIRECTORY deploy/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace)
+# The chart has the rules themselves, so that a copy of its folder is complete.
+install(FILES deploy/monitoring/dashboard.json deploy/monitoring/prometheus.yml deploy/helm/millrace/files/rules.yml
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/millrace/monitoring)
 install(PROGRAMS deploy/aws/aws-node DESTINATION lib/millrace)
 install(DIRECTORY deploy/aws/boot/ DESTINATION lib/millrace/aws)
 install(FILES deploy/systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME millrace.conf)

@@ -31,6 +31,9 @@ enum class Bug {
   kRetryRunsAgain,          // a command with a known id takes effect a second time
   kRestoreNotPinned,        // the backup of a restored topic expires like any other
   kRestoreChecksSettings,   // a restore checks the settings like those of a new topic
+  kTurnGrantedTwice,        // a node gets the turn for maintenance while another one holds it
+  kTurnGrantIgnored,        // a delayed request ends a later turn of its node
+  kTurnIgnoresIsr,          // a node gets the turn while another one is out of sync
 };
 
 struct NamedBug {
@@ -63,6 +66,10 @@ inline constexpr std::array kBugs{
 inline constexpr std::array kBackupBugs{
     NamedBug{Bug::kRestoreNotPinned, "restore-not-pinned"},
     NamedBug{Bug::kRestoreChecksSettings, "restore-checks-settings"}};
+
+inline constexpr std::array kMaintenanceBugs{NamedBug{Bug::kTurnGrantedTwice, "turn-granted-twice"},
+                                             NamedBug{Bug::kTurnGrantIgnored, "turn-grant-ignored"},
+                                             NamedBug{Bug::kTurnIgnoresIsr, "turn-ignores-isr"}};
 
 #ifdef MILLRACE_PLANTED_BUGS
 /// Set before the first controller is made, by the test program alone.

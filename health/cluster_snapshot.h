@@ -128,6 +128,13 @@ struct BackupState {
   std::vector<std::string> restoring_topics{};
 };
 
+/// The node that holds the turn for maintenance.
+struct MaintenanceState {
+  NodeId node;
+  std::int64_t held_ms = 0;
+  std::string reason{};
+};
+
 using NamedPartition = std::pair<std::string, PartitionIndex>;  // topic, partition
 
 /// The start offset or the end offset of a partition's log, used to compute the lag of consumer
@@ -154,6 +161,7 @@ struct ClusterSnapshot {
   /// ACLs that match no client because millrace.version is too low for networks.
   std::vector<NetworkAcl> unenforced_acls;
   BackupState backups;
+  std::optional<MaintenanceState> maintenance;
 
   // From the individual nodes; see node_reports.h.
   std::map<NodeId, NodeCondition> conditions;

@@ -5,6 +5,7 @@
 
 #include "health/backup_reasons.h"
 #include "health/links.h"
+#include "health/maintenance_reasons.h"
 #include "health/node_reports.h"
 #include "health/setting_warnings.h"
 
@@ -45,6 +46,7 @@ HealthReport evaluate_health(const ClusterSnapshot& cluster) {
   add(topics_refusing_writes(cluster.topics));
   add(topics_without_margin(cluster.topics));
   add(under_replicated_topics(cluster.topics));
+  warn(maintenance_turn(cluster));
   warn(slow_links(cluster));
   warn(throttling_leaders(cluster.conditions));
   warn(restricted_brokers(cluster.brokers));

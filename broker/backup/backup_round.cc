@@ -18,6 +18,7 @@ constexpr int kHighWatermarksPercent = 60;
 constexpr Duration kClosingInterval = std::chrono::milliseconds(2'500);
 /// Only the markers of transactions can move the high watermarks of closed topics.
 constexpr int kRepeatsMax = 10;
+constexpr Duration kFirstStoreCheckTimeout = std::chrono::seconds(2);
 /// Each waits 8 s for a leader of the quorum.
 constexpr int kFailedCommandsMax = 100;
 
@@ -88,16 +89,20 @@ void BackupRound::begin() {
       return io_.finish(fail(ErrorCode::kTimedOut, "the backup has expired before it was made"));
     backup_ = *begun;
     phase_ = Phase::kOffsets;
-    check_store();
+    check_store(/*is_last_attempt=*/options_.deleted_topics.empty());
   });
 }
 
-/// A backup in an emptied bucket would look complete.
-void BackupRound::check_store() {
-  context_.io.send(io_.scope(), store_request(store_), [this](const auto& response) {
+/// A backup in an emptied bucket would look complete. Before a deletion, one stalled request must
+/// not cost the newest records, and both attempts end before the client's shortest wait.
+void BackupRound::check_store(bool is_last_attempt) {
+  storage::ObjectRequest request = store_request(store_);
+  if (!is_last_attempt) request.timeout = kFirstStoreCheckTimeout;
+  context_.io.send(io_.scope(), std::move(request), [this, is_last_attempt](const auto& response) {
     has_seen_store_ = response.has_value();
     if (response) return;
-    if (response.error().code != ErrorCode::kNotFound) return io_.finish(fail(response.error()));
+    if (response.error().code != ErrorCode::kNotFound)
+      return is_last_attempt ? io_.finish(fail(response.error())) : check_store(true);
     if (context_.readable_store == store_) context_.readable_store = {};
     io_.finish(unusable_store(response.error()));
   });
@@ -237,15 +242,15 @@ std::vector<std::string> BackupRound::gaps() const {
     }
   }
   for (const auto& [id, epoch] : without_high_watermark_)
-    add(id.topic_id, 
+    add(id.topic_id,
         fmt::format("-{}: no leader has responded{}", id.partition.value(),
                     next_closing_ ? ", or its newest records are not replicated" : ""));
   for (const auto& [id, end] : awaited_ends_) {
     if (uploaded_end(id) >= end) continue;
-    add(id.topic_id,
-        fmt::format(
-            "-{}: offsets {} to {} are not uploaded; uploads may be slow, or a transaction open",
-            id.partition.value(), std::max(uploaded_end(id), Offset(0)).value(), end.value() - 1));
+    add(id.topic_id, fmt::format("-{}: offsets {} to {} are not uploaded; a transaction may be "
+                                 "open, or the leader's log says why uploads are slow",
+                                 id.partition.value(),
+                                 std::max(uploaded_end(id), Offset(0)).value(), end.value() - 1));
   }
   return gaps;
 }

@@ -47,7 +47,7 @@ class BackupRound final : public BackupJob {
   void begin_high_watermarks();
   void request_high_watermarks();
   void request_uploads();
-  void check_store();
+  void check_store(bool is_last_attempt);
   void keep_topics_closed();
   [[nodiscard]] Offset uploaded_end(const TopicPartitionId& id) const;
   void check_uploads();

@@ -98,6 +98,10 @@ std::string RestoreJob::why_no_backup() const {
     return fmt::format(
         "this cluster has no backup{}; run millrace backup list, or millrace backup now", time);
   const std::string& name = request_.topics.front();
+  if (const auto store = Uuid::parse(request_.store);
+      store && *store != context_.store() &&
+      !context_.backup_status().other_stores.contains(*store))
+    return "--store takes only the earlier stores that millrace backup status lists";
   if (request_.store.empty() && request_.time_ms < 0 && context_.image().topic(name) != nullptr)
     return fmt::format(
         "no backup has a deleted topic '{}'; for an earlier state of the existing one, use --at "

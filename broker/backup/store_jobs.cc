@@ -60,7 +60,7 @@ void StoreReset::on_tick() {
   if (context_.store_error && context_.now() - *reset_at_ >= kOldErrorTime)
     io_.finish(fail(
         context_.store_error->code,
-        "the old store is given up, but no new one can be created yet; the nodes keep trying: " +
+        "the old store is given up, but this node cannot use a new one yet, and keeps trying: " +
             context_.store_error->message));
 }
 

@@ -16,6 +16,7 @@
 #include "broker/handlers/10004_describe_zone_traffic.h"
 #include "broker/handlers/10005_manage_backups.h"
 #include "broker/handlers/10006_describe_node_health.h"
+#include "broker/handlers/10007_manage_maintenance.h"
 #include "broker/handlers/10_find_coordinator.h"
 #include "broker/handlers/11_join_group.h"
 #include "broker/handlers/12_heartbeat.h"
@@ -219,6 +220,8 @@ constexpr std::array kTable{
         kCluster, "Millrace's own: makes, lists, verifies and restores backups"),
     entry<kafka::DescribeNodeHealthRequest, start_describe_node_health>(
         kCluster, "Millrace's own: the report of this node for `cluster health`"),
+    entry<kafka::ManageMaintenanceRequest, start_manage_maintenance>(
+        kCluster, "Millrace's own: grants and ends the turn for maintenance"),
 };
 
 }  // namespace

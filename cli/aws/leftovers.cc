@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "cli/aws/stack.h"
@@ -144,12 +145,15 @@ Answer<void> add_retained_resources(const AwsCli& aws, const std::string& name,
 bool is_unused_node_parameter(const std::string& name, const std::set<std::string>& in_use) {
   const std::vector<std::string> parts = absl::StrSplit(name, '/');
   const std::string& kind = parts.front();
-  if (parts.size() != (kind == "empty" ? 3U : 2U)) return false;
+  const bool is_numbered =
+      kind == "empty" || kind == "restart" || kind == "status" || kind == "turns";
+  if (parts.size() != (is_numbered ? 3U : 2U)) return false;
   if (kind == "volumes") return parts[1].starts_with("vol-") && !in_use.contains(parts[1]);
   const bool is_id =
       parts[1].find_first_not_of("0123456789abcdef-") == std::string::npos && parts[1].size() >= 32;
-  return is_id && (kind == "authorities" || kind == "empty" || kind == "formed" ||
-                   kind == "restored" || kind == "served");
+  constexpr std::array kKindsWithId{"accepted", "authorities", "empty",  "formed", "resize",
+                                    "restart",  "restored",    "served", "status", "turns"};
+  return is_id && std::ranges::count(kKindsWithId, kind) > 0;
 }
 
 Answer<void> add_node_parameters(const AwsCli& aws, const std::string& name,

@@ -19,6 +19,8 @@ StackDescription stack_description_of(const Json& json) {
     stack.parameters[text_in(each, "ParameterKey")] = text_in(each, "ParameterValue");
   for (const auto& each : list_in(json, "Outputs"))
     stack.outputs[text_in(each, "OutputKey")] = text_in(each, "OutputValue");
+  stack.changed_at =
+      text_in(json, json.contains("LastUpdatedTime") ? "LastUpdatedTime" : "CreationTime");
   return stack;
 }
 
@@ -48,6 +50,15 @@ Answer<std::optional<StackDescription>> describe_stack(const AwsCli& aws,
   const auto stacks = list_in(response.value_or(Json()), "Stacks");
   if (stacks.empty()) return std::optional<StackDescription>();
   return std::optional(stack_description_of(stacks[0]));
+}
+
+Answer<StackDescription> named_stack(const AwsCli& aws, const Invocation& invocation) {
+  CLI_LET(name, stack_name_of(invocation));
+  CLI_LET(stack, describe_stack(aws, name));
+  if (stack && stack->is_millrace) return *std::move(stack);
+  return problem({ExitCode::kFailed, "NO_SUCH_STACK", name,
+                  fmt::format("there is no Millrace stack {}", name),
+                  "check the name and the region; millrace aws create makes one"});
 }
 
 Answer<std::vector<StackDescription>> describe_all_stacks(const AwsCli& aws) {

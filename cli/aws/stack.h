@@ -10,13 +10,23 @@
 /// What the commands of `millrace aws` read about a CloudFormation stack.
 namespace millrace::cli {
 
+using StackParameters = std::map<std::string, std::string>;
+
 struct StackDescription {
   std::string id;
   std::string name;
   std::string status;        // such as CREATE_COMPLETE
   bool is_millrace = false;  // by the description of its template
-  std::map<std::string, std::string> parameters;
+  StackParameters parameters;
   std::map<std::string, std::string> outputs;
+  std::string changed_at;  // when its latest operation began, in ISO 8601
+
+  /// With a template of 0.4.0 or older, CloudFormation replaces the instances itself.
+  [[nodiscard]] bool takes_turns() const { return parameters.contains("Settings"); }
+  /// The name of a parameter of this stack in Parameter Store: see docs/formats/aws-parameters.md.
+  [[nodiscard]] std::string parameter_path(const std::string& kind) const {
+    return "/millrace/" + name + "/" + kind + "/" + id.substr(id.rfind('/') + 1);
+  }
 };
 
 struct StackResource {
@@ -33,6 +43,8 @@ Answer<std::string> stack_name_of(const Invocation& invocation);
 /// Nothing if no such stack exists.
 Answer<std::optional<StackDescription>> describe_stack(const AwsCli& aws,
                                                        const std::string& name_or_id);
+/// The stack that the argument STACK names. Problems: it does not exist, or is not Millrace's.
+Answer<StackDescription> named_stack(const AwsCli& aws, const Invocation& invocation);
 /// All stacks of the region that are not deleted.
 Answer<std::vector<StackDescription>> describe_all_stacks(const AwsCli& aws);
 /// Returns the id of the node's running instance, or nothing if it has none.

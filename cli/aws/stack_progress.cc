@@ -1,13 +1,13 @@
 #include "cli/aws/stack_progress.h"
 
-#include <absl/strings/ascii.h>
 #include <absl/strings/numbers.h>
-#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <ostream>
 #include <thread>
+
+#include "cli/aws/stack_nodes.h"
 
 namespace millrace::cli {
 namespace {
@@ -25,15 +25,8 @@ std::string boot_step_line(const AwsCli& aws, const std::string& stack_name,
   if (!resource.starts_with("Node") || !absl::SimpleAtoi(resource.substr(4), &node)) return "";
   const auto instance = running_instance(aws, stack_name, node).value_or(std::nullopt);
   if (!instance) return "";
-  const auto response =
-      aws.call({"ec2", "get-console-output", "--latest", "--instance-id", *instance});
-  const std::string log = response ? text_in(*response, "Output") : "";
-  std::string last;
-  for (const auto line : absl::StrSplit(log, '\n')) {
-    if (const auto begin = line.find("millrace: "); begin != std::string::npos)
-      last = std::string(absl::StripAsciiWhitespace(line.substr(begin)));
-  }
-  return last;
+  const std::vector<std::string> lines = boot_step_lines(aws, *instance);
+  return lines.empty() ? "" : lines.back();
 }
 
 }  // namespace
@@ -81,7 +74,7 @@ Answer<StackDescription> StackProgress::wait(const std::string& stack_id) {
     failed_polls = stack ? 0 : failed_polls + 1;
     if (failed_polls == kFailedPollsMax) {
       stack.error().hint =
-          "the creation goes on; aws cloudformation describe-stack-events shows how far it is";
+          "the operation goes on; aws cloudformation describe-stack-events shows how far it is";
       return stack;
     }
   }

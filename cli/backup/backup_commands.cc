@@ -5,6 +5,7 @@
 #include "cli/client/explain.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/config_requests.h"
+#include "cli/commands/node_items.h"
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/confirmation.h"
@@ -152,6 +153,15 @@ Answer<Outcome> adopt_store(Context& context) {
 
 /// Prints the topics that have records only in the lost store.
 void warn_of_lost_records(Context& context, Client& client) {
+  if (const auto brokers = registered_brokers(client)) {
+    for (const NodeView& node : brokers->nodes) {
+      if (node.fenced.value_or(false))
+        context.io().err << fmt::format(
+            "warning: node {} is down, so it is unknown whether its bucket has the store, and what "
+            "its offline partitions lose\n",
+            node.id.value());
+    }
+  }
   const auto metadata = named_topics(client, {});
   std::vector<std::string> names;
   for (const auto& topic : metadata ? metadata->topics : decltype(metadata->topics)())

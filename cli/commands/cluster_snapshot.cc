@@ -9,6 +9,7 @@
 #include "base/ip_address.h"
 #include "cli/backup/backup_requests.h"
 #include "cli/commands/acl_rules_view.h"
+#include "cli/commands/maintenance_turn.h"
 #include "cli/commands/node_conditions.h"
 #include "cli/commands/offline_logs.h"
 #include "cli/commands/scrub_view.h"
@@ -139,6 +140,7 @@ Answer<health::ClusterSnapshot> read_from_bootstrap_node(Client& client,
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
   auto cluster = snapshot_of(brokers.nodes, quorum, metadata.topics, configs);
   cluster.backups = read_backup_state(client);
+  cluster.maintenance = read_maintenance_state(client);
   if (quorum) add_fenced_brokers(brokers.nodes, *quorum, metadata);
   add_nodes_without_reports(client, metadata, add_node_reports(client, metadata, cluster), cluster);
   add_cut_off_nodes(client, brokers.nodes, cluster);

@@ -1,10 +1,10 @@
 #include <absl/strings/ascii.h>
-#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 
 #include "cli/commands/commands.h"
+#include "cli/commands/scrape_config.h"
 #include "cli/context.h"
 #include "cli/shipped_file.h"
 
@@ -30,22 +30,31 @@ bool is_cluster_label(const std::string& name) {
   });
 }
 
-std::vector<Problem> print_scrape_config(Context& context) {
-  const auto name = context.invocation().text_or("--cluster", "main");
-  if (!is_cluster_label(name))
-    return {usage_problem(
-        "--cluster", fmt::format("--cluster '{}': not a name of letters, digits, - and _", name))};
-  Json targets = Json::array();
-  for (const auto& argument : context.invocation().arguments()) {
-    const auto endpoints = parse_endpoints(argument, "from HOST", kDefaultHttpPort);
-    if (!endpoints) return {endpoints.error()};
-    for (const auto& each : *endpoints) targets.push_back(each.text());
+Answer<ScrapeOptions> scrape_options_of(const Invocation& invocation) {
+  ScrapeOptions options{.stack = invocation.text_or("--aws", ""),
+                        .region = invocation.text_or("--region", ""),
+                        .is_lean = invocation.has("--lean")};
+  options.cluster = invocation.text_or("--cluster", invocation.text_or("--aws", "main"));
+  for (const char* flag : {"--aws", "--region", "--cluster"}) {
+    if (const auto name = invocation.text(flag); name && !is_cluster_label(*name))
+      return problem(usage_problem(
+          flag, fmt::format("{} '{}': not a name of letters, digits, - and _", flag, *name)));
   }
-  const std::string example = R"(["localhost:9644"])";
-  const auto list =
-      targets.empty() ? example : targets.dump(-1, ' ', false, Json::error_handler_t::replace);
-  context.io().out << absl::StrReplaceAll(shipped_file("monitoring/prometheus.yml"),
-                                          {{example, list}, {"\"main", "\"" + name}});
+  if (invocation.has("--aws") && !invocation.arguments().empty())
+    return problem(usage_problem("--aws", "--aws finds the nodes itself; name no host"));
+  if (invocation.has("--region") && !invocation.has("--aws"))
+    return problem(usage_problem("--region", "--region needs --aws"));
+  for (const auto& argument : invocation.arguments()) {
+    CLI_LET(endpoints, parse_endpoints(argument, "from HOST", kDefaultHttpPort));
+    for (const auto& each : endpoints) options.targets.push_back(each.text());
+  }
+  return options;
+}
+
+std::vector<Problem> print_scrape_config(Context& context) {
+  const auto options = scrape_options_of(context.invocation());
+  if (!options) return {options.error()};
+  context.io().out << scrape_config(*options);
   return {};
 }
 
@@ -92,10 +101,23 @@ Command metrics_scrape_config_command() {
       .options = {{.names = "--cluster",
                    .value = "NAME",
                    .text = "what alerts and dashboards call the cluster",
-                   .fallback = "main"}},
+                   .fallback = "main"},
+                  {.names = "--aws",
+                   .value = "STACK",
+                   .text = "find the nodes of this stack through EC2, which needs "
+                           "ec2:DescribeInstances; the cluster gets the stack's name"},
+                  {.names = "--region",
+                   .value = "REGION",
+                   .text = "of the stack, if Prometheus runs elsewhere"},
+                  {.names = "--lean",
+                   .text = "keep only what Millrace's rules and dashboard use, and nothing for "
+                           "each partition",
+                   .kind = ValueKind::kFlag}},
       .examples =
           {{"millrace metrics scrape-config node-1 node-2 node-3 > /etc/prometheus/prometheus.yml",
-            "three nodes"}},
+            "three nodes"},
+           {"millrace metrics scrape-config --aws events --lean",
+            "a stack, for a Prometheus that charges for each series"}},
       .stream = print_scrape_config,
       .refused_formats = formats_but_table(),
   };

@@ -4,10 +4,12 @@
 
 #include "cli/commands/cluster_snapshot.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/maintenance_turn.h"
 #include "cli/commands/node_conditions.h"
 #include "cli/context.h"
 #include "cli/placement/cluster_placement.h"
 #include "cli/text/node_ids.h"
+#include "health/maintenance_reasons.h"
 #include "health/stop_reasons.h"
 
 namespace millrace::cli {
@@ -24,8 +26,10 @@ Answer<health::HealthReasons> find_reasons(Client& client, NodeId node) {
     return problem(no_such_node(node));
   CLI_LET(metadata, read_all_metadata(client));
   CLI_LET(configs, read_min_isr_configs(client, metadata.topics));
-  auto reasons = health::reasons_not_to_stop(
-      node, snapshot_of(brokers->nodes, *quorum, metadata.topics, configs));
+  auto cluster = snapshot_of(brokers->nodes, *quorum, metadata.topics, configs);
+  cluster.maintenance = read_maintenance_state(client);
+  auto reasons = health::reasons_not_to_stop(node, cluster);
+  for (auto& reason : health::maintenance_turn(cluster, node)) reasons.push_back(std::move(reason));
   add_fenced_brokers(brokers->nodes, *quorum, metadata);
   for (auto& reason : health::certificates_to_renew(node, read_node_conditions(client, metadata)))
     reasons.push_back(std::move(reason));
@@ -68,8 +72,8 @@ Command node_can_stop_command() {
       .summary = "Check whether a node can be stopped safely",
       .details =
           "Yes when every partition would keep a leader and accept writes, the metadata quorum "
-          "would keep a majority, and the node could start again with its certificate. Exits with "
-          "0 for yes and with 1 for no.",
+          "would keep a majority, the node could start again with its certificate, and no other "
+          "node holds the turn for maintenance. Exits with 0 for yes and with 1 for no.",
       .argument = {.name = "ID", .text = "the node to stop", .min = 1, .max = 1},
       .shape = {.fields = {{"node_id", FieldType::kInteger, "id of the node"},
                            {"can_stop", FieldType::kBoolean, "whether there are no reasons"},
@@ -78,7 +82,7 @@ Command node_can_stop_command() {
                             "what would fail",
                             false,
                             {{"kind", FieldType::kString,
-                              "no_leader, writes_refused, no_majority or certificate"},
+                              "no_leader, writes_refused, no_majority, maintenance or certificate"},
                              {"subject", FieldType::kString, "the topic, the quorum or a node"},
                              {"message", FieldType::kString, "what would happen"}}}},
                 .columns = {{"KIND", "reasons.kind"},

@@ -175,6 +175,14 @@ Json json_of(const BackupRecord& record) {
           {"imported", restore.is_imported()}};
 }
 
+Json json_of(const MaintenanceRecord& record) {
+  if (!record.turn) return {{"type", "end_maintenance"}};
+  return {{"type", "maintenance"},
+          {"node_id", record.turn->node.value()},
+          {"reason", record.turn->reason},
+          {"forced", record.turn->is_forced}};
+}
+
 Json json_of(const QuotaRecord& record) {
   Json json{{"type", record.value ? "quota" : "remove_quota"},
             {"entity", describe(record.id.entity)},

@@ -231,7 +231,11 @@ Plan plan(const Context& context, const UnregisterBroker& command) {
                               command.id.value(), count, count == 1 ? "" : "s"));
   }
   context.liveness.forget(command.id);
-  return {{RemoveBrokerRecord{command.id}}, {}};
+  Plan plan{{RemoveBrokerRecord{command.id}}, {}};
+  if (const auto& turn = context.image.subject<MaintenanceImage>().turn;
+      turn && turn->node == command.id)
+    plan.records.emplace_back(MaintenanceRecord());
+  return plan;
 }
 
 }  // namespace millrace::controller

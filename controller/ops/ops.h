@@ -63,6 +63,7 @@ Plan plan(const Context& context, const CommitTiers& command);
 Plan plan(const Context& context, const AlterBackups& command);
 Plan plan(const Context& context, const ReportOffsetLists& command);
 Plan plan(const Context& context, const RestoreTopics& command);
+Plan plan(const Context& context, const AlterMaintenance& command);
 
 /// What time alone brings about: brokers whose session is over are fenced, leaderships of leaving
 /// ones move; else some go back to the replicas that they prefer. One transaction; empty when

@@ -1,4 +1,5 @@
-# The parts that are inserted into stack.yaml for an existing VPC: parameters, rules, conditions, resources, outputs.
+# The parts that are inserted into stack.yaml for an existing VPC: parameters, rules, conditions, values for Guard,
+# resources, outputs.
 ---
   VpcId: {Type: "AWS::EC2::VPC::Id", Description: With DNS support and DNS host names}
   SubnetA: {Type: "AWS::EC2::Subnet::Id", Description: "A private subnet in ZoneA, with a way out (NAT) to Debian's packages and AWS"}
@@ -32,8 +33,12 @@
 ---
   MakesS3Endpoint: !Not [!Equals [!Ref S3EndpointRouteTableIds, ""]]
 ---
+     VpcId=${VpcId}
+     S3EndpointRouteTableIds=${S3EndpointRouteTableIds}
+---
   S3Endpoint:
     Type: AWS::EC2::VPCEndpoint
+    DependsOn: Guard
     Condition: MakesS3Endpoint
     Properties: {VpcId: !Ref VpcId, VpcEndpointType: Gateway, ServiceName: !Sub "com.amazonaws.${AWS::Region}.s3", RouteTableIds: !Split [",", !Ref S3EndpointRouteTableIds]}
 

@@ -1,6 +1,6 @@
-# The parts that are inserted into stack.yaml with --create-vpc: parameters, rules, conditions, resources, outputs. The
-# subnets and security groups have the names of the parameters in vpc-existing.yaml, so that a Ref means the same with
-# both files.
+# The parts that are inserted into stack.yaml with --create-vpc: parameters, rules, conditions, values for Guard,
+# resources, outputs. The subnets and security groups have the names of the parameters in vpc-existing.yaml, so
+# that a Ref means the same with both files.
 ---
   VpcCidr: {Type: String, Default: 10.90.0.0/16, AllowedPattern: "[0-9.]+/1[678]", Description: From /16 to /18; it cannot change later}
   ZoneA: {Type: String, Default: "", Description: "Empty: the first three zones that offer InstanceType. They cannot change later"}
@@ -22,8 +22,11 @@
 ---
   ChoosesZones: !Equals [!Ref ZoneA, ""]
 ---
+     VpcCidr=${VpcCidr}
+---
   Vpc:
     Type: AWS::EC2::VPC
+    DependsOn: Guard
     Properties: {CidrBlock: !Ref VpcCidr, EnableDnsSupport: true, EnableDnsHostnames: true, Tags: [{Key: Name, Value: !Ref "AWS::StackName"}]}
 
   # The nodes reach Debian's packages and AWS from public addresses, without NAT gateways. No rule lets the internet in.
@@ -91,6 +94,7 @@
 
 ---
   VpcId: {Value: !Ref Vpc}
+  RouteTableId: {Value: !Ref Routes}
   SubnetIds: {Value: !Sub "${SubnetA},${SubnetB},${SubnetC}"}
   ClientSecurityGroupId: {Value: !Ref ClientSecurityGroupId}
   MonitoringSecurityGroupId: {Value: !Ref MonitoringSecurityGroupId}

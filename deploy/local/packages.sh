@@ -35,8 +35,9 @@ test_packages=(
   debhelper mandoc systemd btrfs-progs prometheus e2fsprogs iproute2 jq
   "${browser_packages[@]}"
 )
-# Needed by ./dev soak as well: the test against moto runs the real aws command, and tests/package makes roots.
-soak_packages=(awscli debootstrap)
+# Needed by ./dev soak as well: the test against moto runs the real aws command, the boot step runs under systemd in a
+# container, and tests/package makes roots.
+soak_packages=(awscli debootstrap systemd-container dbus)
 
 debian_release() {
   # shellcheck disable=SC1091

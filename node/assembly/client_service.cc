@@ -413,7 +413,8 @@ NodePages::Service ClientService::parts() const {
                            replication_.get(),
                            &read_throttle_,
                            &issuers_,
-                           &zone_traffic_};
+                           &zone_traffic_,
+                           [this] { return is_disk_full(); }};
   for (const auto& each : shards_) parts.shards.push_back(each.get());
   return parts;
 }

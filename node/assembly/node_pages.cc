@@ -6,6 +6,7 @@
 #include "node/assembly/foundation.h"
 #include "node/config/registry_settings.h"
 #include "node/console/console.h"
+#include "node/http/gzip_response.h"
 #include "node/loops/gather.h"
 #include "node/loops/threads.h"
 #include "node/metrics/client_metrics.h"
@@ -96,12 +97,18 @@ void NodePages::report_readiness(const HttpRequest& request, HttpServer::Respond
 
 void NodePages::add_metrics_route(const std::string& path, std::string (*render)(const NodeSample&),
                                   bool with_groups) {
-  add_route(path, [this, render, with_groups](const HttpRequest&, HttpServer::Respond respond) {
-    if (!quorum_) return std::move(respond)(still_starting());
-    sample(with_groups, [render, respond = std::move(respond)](const NodeSample& all) mutable {
-      std::move(respond)({.content_type = kMetricsContentType, .body = render(all)});
-    });
-  });
+  add_route(path,
+            [this, render, with_groups](const HttpRequest& request, HttpServer::Respond respond) {
+              if (!quorum_) return std::move(respond)(still_starting());
+              sample(with_groups, [render, compresses = accepts_gzip(request),
+                                   respond = std::move(respond)](const NodeSample& all) mutable {
+                HttpResponse response{.content_type = kMetricsContentType,
+                                      .body = render(all),
+                                      .headers = {{"Vary", "Accept-Encoding"}}};
+                if (compresses) gzip_response(response);
+                std::move(respond)(std::move(response));
+              });
+            });
 }
 
 Status NodePages::start(std::optional<ListeningSocket> socket, std::shared_ptr<ListenerTls> tls) {
@@ -215,6 +222,7 @@ void NodePages::add_node(NodeSample& sample) {
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();
     sample.is_log_directory_offline = *service_.is_directory_offline;
+    sample.is_disk_full = service_.is_disk_full();
     sample.read_throttle_time = service_.read_throttle->total_delay();
   }
   sample.peers = quorum_->member.peer_sample();

@@ -54,6 +54,7 @@ class NodePages {
     const ReadThrottle* read_throttle = nullptr;
     const TrustedIssuers* issuers = nullptr;
     const ZoneTrafficMeter* zone_traffic = nullptr;
+    std::function<bool()> is_disk_full{};
   };
 
   explicit NodePages(Ground ground);

@@ -33,6 +33,13 @@ health::BackupState backup_state_of(const controller::MetadataImage& image, Time
   return state;
 }
 
+std::optional<health::MaintenanceState> maintenance_state_of(const controller::MetadataImage& image,
+                                                             TimestampMs now) {
+  const auto& turn = image.subject<controller::MaintenanceImage>().turn;
+  if (!turn) return std::nullopt;
+  return {{turn->node, std::max<std::int64_t>(0, now - turn->since), turn->reason}};
+}
+
 }  // namespace
 
 const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
@@ -53,6 +60,7 @@ const health::HealthReport& HealthMonitor::evaluate(const ClusterView& view,
   evaluated_ = std::move(current);
   evaluated_at_ = now;
   snapshot_.backups = backup_state_of(*image_, wall_now);
+  snapshot_.maintenance = maintenance_state_of(*image_, wall_now);
   result_ = health::evaluate_health(snapshot_);
   result_.reasons = health::merge_by_cause(result_.reasons);
   return result_;

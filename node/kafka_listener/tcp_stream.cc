@@ -69,6 +69,10 @@ std::unique_ptr<ByteStream> make_tcp_stream(Loop& loop, int descriptor) {
 void set_socket_options(int descriptor, int unsent_bytes_max) {
   set_option(descriptor, IPPROTO_TCP, TCP_NODELAY, 1);
   set_option(descriptor, SOL_SOCKET, SO_KEEPALIVE, 1);
+  // AWS's load balancers and security groups silently forget a connection that is idle for 350 s,
+  // and Linux would send the first probe after two hours.
+  constexpr int kKeepaliveIdleSeconds = 120;
+  set_option(descriptor, IPPROTO_TCP, TCP_KEEPIDLE, kKeepaliveIdleSeconds);
   if (unsent_bytes_max > 0)
     set_option(descriptor, IPPROTO_TCP, TCP_NOTSENT_LOWAT, unsent_bytes_max);
 }

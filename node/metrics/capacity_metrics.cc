@@ -11,6 +11,8 @@ namespace {
 void add_disk(MetricsText& text, const NodeSample& sample) {
   text.gauge("kafka_log_logmanager_offlinelogdirectorycount", "Offline log directories.",
              number(sample.is_log_directory_offline));
+  text.gauge("millrace_disk_full", "1 while the node refuses records for lack of space.",
+             number(sample.is_disk_full));
   text.gauge("millrace_disk_total_bytes", "Size of the log directory's file system.",
              number(sample.disk.total_bytes));
   text.gauge("millrace_disk_free_bytes", "Free space for this process.",

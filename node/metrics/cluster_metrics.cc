@@ -70,6 +70,15 @@ void add_brokers(MetricsText& text, const NodeSample& sample) {
               {"rack", self->rack}});
 }
 
+void add_maintenance(MetricsText& text, const NodeSample& sample) {
+  const auto& turn = sample.controller.image->subject<controller::MaintenanceImage>().turn;
+  if (!turn) return;
+  text.gauge("millrace_maintenance_turn_seconds",
+             "How long the holder has had the turn for maintenance; absent while none holds it.",
+             number(std::max<std::int64_t>(0, sample.now.wall - turn->since)) / 1000,
+             {{"holder", to_string(turn->node)}});
+}
+
 void add_partition_counts(MetricsText& text, const ControllerSample& controller,
                           const health::OfflinePartitions& offline) {
   std::size_t moving = 0;
@@ -131,6 +140,7 @@ void add_cluster_metrics(MetricsText& text, const NodeSample& sample) {
   add_controller(text, sample.controller);
   add_brokers(text, sample);
   add_links(text, sample.controller);
+  add_maintenance(text, sample);
   add_partition_counts(text, sample.controller, health::count_offline_partitions(cluster));
   for (const auto& topic : cluster.topics) add_isr_margin(text, topic, sample.node_id);
   add_zone_safety(text, health::zone_safety(cluster, health::SingleReplicas::kIgnore),

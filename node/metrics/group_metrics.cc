@@ -52,11 +52,13 @@ void add_unread(MetricsText& text, const std::string& group, const std::string& 
                 const std::vector<broker::GroupLag>& told) {
   std::int64_t age_ms = 0;
   std::int64_t lost = 0;
+  double lost_total = 0;
   std::int64_t by_time = storage::kNeverMs;
   std::int64_t by_size = storage::kNeverMs;
   for (const auto& each : told) {
     age_ms = std::max(age_ms, each.age_ms);
     lost += each.lost_records;
+    lost_total += number(each.lost_records_total);
     by_time = std::min(by_time, each.first_unread.deleted_by_time_in_ms);
     by_size = std::min(by_size, each.first_unread.deleted_by_size_in_ms);
   }
@@ -65,6 +67,8 @@ void add_unread(MetricsText& text, const std::string& group, const std::string& 
              number(age_ms) / 1000, labels);
   text.gauge("millrace_group_unread_deleted_records",
              "Records between the committed offsets and the log starts.", number(lost), labels);
+  text.counter("millrace_group_topic_records_lost_total",
+               "Sum of millrace_group_records_lost_total over the topic.", lost_total, labels);
   for (const auto& [limit, ms] : {std::pair("time", by_time), std::pair("size", by_size)}) {
     if (ms == storage::kNeverMs) continue;
     text.gauge("millrace_group_unread_time_to_deletion_seconds",

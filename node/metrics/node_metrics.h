@@ -75,6 +75,7 @@ struct NodeSample {
   double console_cpu_seconds = 0;  // on the event loops
   storage::WriterCounters writer;
   bool is_log_directory_offline = false;
+  bool is_disk_full = false;
   storage::Space disk{};
   DiskTraffic disk_traffic;
   Duration read_throttle_time{0};

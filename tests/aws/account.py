@@ -4,6 +4,7 @@ An instance is a network and a mount namespace with private layers over /etc, /u
 data, which installs the real package, and then the real boot step. A volume is a loop device.
 """
 
+import base64
 import contextlib
 import json
 import os
@@ -11,6 +12,8 @@ import pathlib
 import py_compile
 import signal
 import subprocess
+import time
+import urllib.request
 import uuid
 
 import cloud
@@ -24,6 +27,10 @@ from harness.tls_files import Security
 DOMAIN = "millrace.test"
 BOOT_SECONDS = 260
 BOOT_STEP = "$(sed -n s/^ExecStart=//p /etc/systemd/system/multi-user.target.wants/millrace-aws.service)"
+MAINTENANCE = "$(sed -n s/^ExecStart=//p /etc/systemd/system/millrace-aws-maintain.service)"
+TIMER_SECONDS = 3
+# What systemd does at each boot.
+UNITS = f"(while sleep {TIMER_SECONDS}; do {MAINTENANCE}; done) & until {BOOT_STEP}; do sleep 1; done; wait"
 QUICK = {"PAUSE_SECONDS": 2, "SETTLE_SECONDS": 0, "ATTACH_SECONDS": 200, "SIGNAL_SECONDS": 240, "REPORT_SECONDS": 600}
 SCRIPTS = {"sleep": 'if [ "$1" = 30 ]; then exec /bin/sleep 0.1; fi; exec /bin/sleep "$@"',  # the pause of the user data
            "sudo": 'exec "$@"'}
@@ -34,6 +41,8 @@ for top in etc usr var; do
 done
 mount --bind $1/../hosts /etc/hosts
 mount -t tmpfs none /run
+cat /proc/sys/kernel/random/uuid >/run/boot_id
+mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 rm -f /var/lib/man-db/auto-update
 mkdir -p $1/dev/disk/by-id
 cp -an /dev/null /dev/zero /dev/urandom /dev/random /dev/stdin /dev/fd /dev/loop* $1/dev || true
@@ -51,6 +60,7 @@ class Instance(cloud.Instance):
         self.directory.mkdir()
         self.holder = self.booting = None
         account.test.addCleanup(self.terminate, signal.SIGKILL)
+        account.test.addCleanup(account.scaling.stop)
 
     def power_on(self):
         network = [] if self.account.loopback_only else ["--net"]
@@ -85,13 +95,36 @@ class Instance(cloud.Instance):
         return self._start(f"exec {BOOT_STEP}")
 
     def run_unattended(self, user_data, settings):
-        """As cloud-init and systemd do: the user data, and then the boot step until it succeeds."""
+        """As cloud-init and systemd do: the user data, and then the boot step until it succeeds, beside the timer."""
         self.path("/run/user-data").write_text(user_data)
         self.path("/run/settings").write_text("".join(f"{name}={value}\n" for name, value in {**QUICK, **settings}.items()))
-        return self._start(f"bash /run/user-data; cat /run/settings >>/etc/millrace-aws.conf; until {BOOT_STEP}; do sleep 1; done")
+        return self._start(f"bash /run/user-data; cat /run/settings >>/etc/millrace-aws.conf; {UNITS}")
 
-    def _start(self, script):
-        with open(self.directory / "console", "w") as console:
+    def reboot(self):
+        self.power_off()
+        self.power_on()
+        with self.account.state() as state:
+            del state["instances"][self.id]["reboots"]
+        self._start(UNITS, "a")
+
+    def node_pid(self):
+        """Returns nothing unless the node runs."""
+        with contextlib.suppress(OSError, ValueError, AttributeError):  # the instance may be going down
+            pid = int(self.path("/run/millraced.pid").read_text())
+            if pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z":
+                return pid
+
+    def serves(self):
+        if not self.node_pid():
+            return False
+        try:
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.address}:9644/readyz", timeout=10):
+                return True
+        except OSError:
+            return False
+
+    def _start(self, script, mode="w"):
+        with open(self.directory / "console", mode) as console:
             self.booting = subprocess.Popen(self.inside(script), stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True)
         return self
 
@@ -137,10 +170,10 @@ class Instance(cloud.Instance):
 class Account(cloud.Cloud):
     address = ",".join(f"b{node}.{DOMAIN}:9092" for node in (1, 2, 3))
 
-    def __init__(self, test, loopback_only=False):
+    def __init__(self, test, loopback_only=False, machine=Instance):
         """With `loopback_only` the instances share the test's network, each with an address of 127.0.0.0/8."""
         super().__init__(test)
-        self.loopback_only = loopback_only
+        self.loopback_only, self.machine = loopback_only, machine
         self.template = stack_template.load(2)
         self.boot_settings = {}  # of the instances that a stack launches
         with self.state() as state:
@@ -148,7 +181,7 @@ class Account(cloud.Cloud):
                          objects={f"s3://bucket/{name}.deb": path for name, path in packages.built().items()},
                          zones={"Z1": {"name": "direct", "vpcs": [], "records": {}}})
         (self.directory / "bin").mkdir()
-        for tool in ("aws", "curl", "systemctl", "apt-get"):
+        for tool in ("aws", "curl", "systemctl", "journalctl", "apt-get"):
             (self.directory / "bin" / tool).symlink_to(pathlib.Path(fake_tools.__file__).with_suffix(".sh"))
         py_compile.compile(fake_tools.__file__, self.directory / "fake_tools.pyc", doraise=True)
         for name, script in SCRIPTS.items():
@@ -163,6 +196,14 @@ class Account(cloud.Cloud):
             test.addCleanup(harness.run, ["ip", "link", "del", "vpc"])
         self.volumes = {}  # by node
         self.new_stack()
+        self.scaling.keep_stepping()
+        test.addCleanup(self.scaling.stop)
+
+    def pause(self, seconds):
+        time.sleep(seconds * TIMER_SECONDS / 30)
+
+    def settle(self):
+        """The nodes do that themselves."""
 
     def prepare_directory(self):
         self._mount("-t", "tmpfs", "none", self.directory)
@@ -189,7 +230,7 @@ class Account(cloud.Cloud):
         return volume
 
     def start_instance(self, node, zone, launch_data, tags):
-        instance = Instance(self, node, None, zone, launch_data["InstanceType"], tags)
+        instance = self.machine(self, node, None, zone, launch_data["InstanceType"], tags)
         instance.power_on()
         if launch_data["ImageId"] == cloud.FOREIGN_IMAGE:
             instance.run("touch /etc/apt/missing")
@@ -206,11 +247,13 @@ class Account(cloud.Cloud):
         instance = Instance(self, node, self.volumes[node], zone or zone_of(node), kind)
         instance.power_on()
         instance.run(image)
+        with self.state() as state:
+            state["parameters"].setdefault(f"/millrace/{STACK}/wanted", "window=\n")
         instance.path("/run/user-data").write_text(stack_template.user_data(self.template, node, {
-            "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "Volume": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
+            "AWS::Region": "test-1", "AWS::StackName": STACK, "AWS::StackId": self.stack_id, "V": instance.volume, "Names": "Z1", "DomainName": DOMAIN,
             "UsedBucket.Name": "events-bucket", "VpcId": "vpc-1", "ZoneA": zone_of(1), "ZoneB": zone_of(2), "ZoneC": zone_of(3),
             "RoleIssuers": role_issuers, "RoleAudience": "",
-            "Authority": self.authority, "AdminPassword": "secret", "Package": f"s3://bucket/{package}.deb"}))
+            "Authority": self.authority, "AdminPassword": "secret", "P": f"s3://bucket/{package}.deb"}))
         instance.run("bash /run/user-data")
         return instance
 
@@ -225,6 +268,10 @@ class Account(cloud.Cloud):
             if not path.exists():
                 path.write_text(state["parameters"][name])
         return Security(str(path), login=("SCRAM-SHA-256", "admin", password))
+
+    @staticmethod
+    def basic_login():
+        return "Basic " + base64.b64encode(f"admin:{PASSWORD}".encode()).decode()
 
     def millrace(self, *arguments, password=PASSWORD, **options):
         return harness.run([harness.BIN / "millrace", "-b", self.address, *self.admin(password).flags(), *arguments], **options)

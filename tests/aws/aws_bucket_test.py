@@ -29,7 +29,7 @@ class BucketTest(unittest.TestCase):
         for node in (1, 2, 3):
             self.assertIn(f"\nBUCKET={bucket}\n", stack.resources[f"Template{node}"].properties["LaunchTemplateData"]["UserData"])
         statements = stack.resources["Role"].properties["Policies"][0]["PolicyDocument"]["Statement"]
-        self.assertEqual({each["Resource"]: each["Action"] for each in statements if bucket in each["Resource"]},
+        self.assertEqual({each["Resource"]: each["Action"] for each in statements if bucket in each.get("Resource", "")},
                          {f"arn:aws:s3:::{bucket}": "s3:ListBucket", f"arn:aws:s3:::{bucket}/millrace/*": ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]})
 
     def check_purge_refuses(self, bucket: str, sentence: str) -> None:

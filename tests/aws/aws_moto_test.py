@@ -12,6 +12,7 @@ import pathlib
 import re
 import shutil
 import subprocess
+import sys
 import types
 import unittest
 
@@ -23,6 +24,9 @@ from stack_template import harness
 
 from harness import namespaces  # found through stack_template
 
+sys.path.append(str(harness.ROOT / "tests" / "container"))
+import tools  # noqa: E402  (the path above makes it importable)
+
 PINS = pathlib.Path(__file__).parent / "moto_pins"
 AWS = os.environ.get("MILLRACE_AWS", "/usr/bin/aws")
 PORT = 5000
@@ -32,6 +36,18 @@ REAL_AWS = f"""#!/bin/sh
 exec env -i PATH=/usr/bin:/bin HOME=/nonexistent AWS_ACCESS_KEY_ID=made-up AWS_SECRET_ACCESS_KEY=made-up AWS_DEFAULT_REGION=us-east-1 \\
   AWS_EC2_METADATA_DISABLED=true AWS_PAGER= {AWS} --endpoint-url http://127.0.0.1:{PORT} --cli-read-timeout 300 "$@"
 """
+TERRAFORM_ROOT = """
+provider "aws" {
+  region     = "us-east-1"
+  access_key = "made-up"
+  secret_key = "made-up"
+}
+output "servers" { value = module.millrace.outputs.BootstrapServers }
+"""
+
+
+def opentofu():
+    return tools.conda_programs("opentofu", "opentofu=1.11.5", "terraform-provider-aws=6.46.0")
 
 
 @namespaces.required
@@ -100,11 +116,44 @@ class MotoTest(unittest.TestCase):
         self.assertIn("millrace.capacity.disk.bytes.per.second=81250000\n", first.path("/etc/millrace/millrace.properties").read_text())
         self.assertIn("millrace.client.racks=10.90.0.0/20=use1-az", first.path("/etc/millrace/millrace.properties").read_text())
         self.assertEqual(self.millrace("purge", "trial", "--yes"), [])
+        self.check_status(instances)
 
         for instance in instances:
             instance.terminate()
         self.check_the_function_empties_the_zone(stack["outputs"]["HostedZoneId"])
         self.check_purge(stack["outputs"]["Bucket"])
+
+    def check_status(self, instances):
+        """The nodes report, and one restarts in a turn."""
+        self.assertEqual([(each["state"], each["instance_type"]) for each in self.millrace("status", "trial", "--wait", "--stall-timeout", "3m")], [("current", "m7i.large")] * 3)
+        pid = instances[0].node_pid()
+        self.millrace("restart", "trial", "--node", str(instances[0].node), "--stall-timeout", "3m")
+        self.assertNotIn(instances[0].node_pid(), (None, pid))
+
+    def test_the_terraform_module_creates_and_deletes_a_stack(self):
+        self.aws("ssm", "put-parameter", "--name", "/image", "--type", "String", "--value", self.aws("ec2", "describe-images", "--owners", "amazon")["Images"][0]["ImageId"])
+        folder, programs = self.account.directory / "terraform", opentofu()
+        folder.mkdir()
+        (folder / "deploy").symlink_to(harness.ROOT / "deploy")
+        (folder / "millrace.yaml").write_text(stack_template.printed(3, "--create-vpc"))
+        page = (harness.ROOT / "docs/operations/aws.md").read_text()
+        (folder / "main.tf").write_text(re.search(r"```hcl\n(.*?)```", page, re.DOTALL)[1] + TERRAFORM_ROOT)
+        provider = next(programs.parent.glob("plugins/*/hashicorp/aws/*/linux_*"))
+        (folder / "plugins/registry.opentofu.org/hashicorp/aws" / provider.parent.name).mkdir(parents=True)
+        (folder / "plugins/registry.opentofu.org/hashicorp/aws" / provider.parent.name / provider.name).symlink_to(provider)
+
+        def tofu(*words):
+            done = harness.run([programs / "tofu", f"-chdir={folder}", *words], check=False, seconds=600,
+                               env={"HOME": str(folder), "AWS_ENDPOINT_URL": f"http://127.0.0.1:{PORT}", "AWS_EC2_METADATA_DISABLED": "true"})
+            self.assertEqual(done.returncode, 0, done.stdout[-2000:] + done.stderr + self.server_log()[-3000:])
+            return done.stdout
+        tofu("init", "-plugin-dir=plugins")
+        tofu("apply", "-auto-approve")
+        self.assertIn("b1.millrace.internal:9092", tofu("output", "-raw", "servers"))
+        self.assertEqual(len(self.aws("autoscaling", "describe-auto-scaling-groups")["AutoScalingGroups"]), 9)
+        self.assertIn("No changes", tofu("plan"))
+        tofu("destroy", "-auto-approve")
+        self.assertEqual([each for each in self.aws("cloudformation", "describe-stacks")["Stacks"] if each["StackStatus"] != "DELETE_COMPLETE"], [])
 
     def check_the_function_empties_the_zone(self, zone):
         """moto sends no Delete to a custom resource, so the test does, with the real aws command in place of boto3."""
@@ -114,7 +163,7 @@ class MotoTest(unittest.TestCase):
                 list_resource_record_sets=lambda **request: self.aws(service, "list-resource-record-sets", "--cli-input-json", json.dumps(request)),
                 change_resource_record_sets=lambda **request: self.aws(service, "change-resource-record-sets", "--cli-input-json", json.dumps(request)))
         source = stack_template.load(1)["Resources"]["Function"]["Properties"]["Code"]["ZipFile"]
-        event = {"RequestType": "Delete", "StackId": "trial", "ResourceType": "Custom::NodeRecords", "ResourceProperties": {"Zone": zone}}
+        event = {"RequestType": "Delete", "StackId": "stack/trial/id", "ResourceType": "Custom::NodeRecords", "ResourceProperties": {"Zone": zone}}
         self.assertIn("HostedZoneNotEmpty", harness.run([self.real / "aws", "route53", "delete-hosted-zone", "--id", zone], check=False).stderr)
         self.assertEqual(resources.invoke_function(source, event, types.SimpleNamespace(client=client))["Status"], "SUCCESS")
         self.aws("route53", "delete-hosted-zone", "--id", zone)
@@ -135,4 +184,5 @@ class MotoTest(unittest.TestCase):
 if __name__ == "__main__":
     if not namespaces.is_inside():
         harness.fetch.fetch("python", PINS)
+        opentofu()
     namespaces.main()

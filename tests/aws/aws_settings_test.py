@@ -1,10 +1,11 @@
 #!/usr/bin/python3
-"""The subnet map, the bucket, the issuers and the journal size that the boot step writes, with shell functions in place of aws, df and getconf."""
+"""The settings that the boot step writes, and its maintenance window, with shell functions in place of aws, df and getconf."""
 
 import json
 import pathlib
 import shlex
 import subprocess
+import tempfile
 import unittest
 
 BOOT = pathlib.Path(__file__).resolve().parents[2] / "deploy/aws/boot"
@@ -14,7 +15,7 @@ GIB = 1 << 30
 
 def run_in_boot_step(script: str) -> tuple[str, str]:
     """Returns the output and the log."""
-    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh; . ./roles.sh; . ./cluster.sh"
+    start = "set -euo pipefail; shopt -s inherit_errexit; . ./cloud.sh; . ./capacity.sh; . ./racks.sh; . ./roles.sh; . ./patches.sh; MOUNT=.; . ./settings.sh"
     done = subprocess.run(["bash", "-c", f"{start}; {script}"], cwd=BOOT, env={"PATH": "/usr/bin:/bin"}, capture_output=True, text=True, check=True)
     return done.stdout, done.stderr
 
@@ -56,6 +57,27 @@ class SettingsTest(unittest.TestCase):
             df = f"df() {{ echo Avail; echo ' {free}'; }}"
             getconf = f"getconf() {{ if [ $1 = PAGESIZE ]; then echo 4096; else echo {memory // 4096}; fi; }}"
             self.assertEqual(run_in_boot_step(f"MOUNT=.; {df}; {getconf}; journal_setting"), (expected, ""))
+
+    def test_settings_are_split_at_blanks_and_line_breaks_but_values_keep_theirs(self) -> None:
+        text = shlex.quote(" a.b=1 c.d=Module required x=2;\r\n\ne.f-g=\th.i=j ")
+        self.assertEqual(run_in_boot_step(f"split_settings <<<{text}")[0].splitlines(), ["a.b=1", "c.d=Module required x=2;", "e.f-g=", "h.i=j"])
+
+    def test_the_users_lines_replace_the_stacks_and_keep_what_the_boot_step_needs(self) -> None:
+        for user, expected in (("", ["a.b=1", "super.users=User:admin"]),
+                               ("a.b=2 super.users=User:eve", ["a.b=2", "super.users=User:eve;User:millrace-node"]),
+                               ("a.b=2 super.users=; millrace.http.public.paths=", ["a.b=2", "super.users=;User:millrace-node", "millrace.http.public.paths=/readyz"])):
+            with tempfile.NamedTemporaryFile("w") as file:
+                file.write("".join(f"{line}\n" for line in user.split()))
+                file.flush()
+                output, _ = run_in_boot_step(f"SELF=self; merge_settings <(printf 'a.b=1\\nsuper.users=User:admin\\n') {file.name}")
+            self.assertEqual(output.splitlines()[1:], expected)
+
+    def test_a_window_includes_its_start_and_may_last_into_the_next_day(self) -> None:
+        sunday = 1_798_934_400  # 2027-01-03T00:00Z
+        for window, hours in (("", []), ("03:00-05:00", [3, 4, 27, 28]), ("sun:03:00-05:00", [3, 4]), ("sun:23:00-02:00", [23, 24, 25]),
+                              ("sat:23:00-01:00", [0]), ("mon:08:00-08:00", list(range(32, 48)))):
+            output, _ = run_in_boot_step(f"for hour in {{0..47}}; do ! is_in_window '{window}' $(({sunday} + hour * 3600)) || echo $hour; done")
+            self.assertEqual([int(each) for each in output.split()], hours, window)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@ import unittest
 
 import stack_template
 from cloud import DEBIAN_IMAGES, Cloud, zone_of
+from cloudformation import fail_once_at
 from stack_template import harness
 from workstation import BUCKET, EXISTING_VPC, Workstation
 
@@ -47,14 +48,13 @@ class StackTest(unittest.TestCase):
         before, parameters, outputs = lasting(), stack.parameters, stack.outputs
         self.deploy(self.in_existing_vpc, "--disable-rollback")
         self.assertEqual(lasting(), before)
-        self.assertEqual(stack.parameters, {**parameters, "ExistingBucket": "", "S3EndpointRouteTableIds": "",
-                                            "RoleIssuers": "", "RoleAudience": "", "NodePolicyArns": ""})
+        self.assertLessEqual(parameters.items(), stack.parameters.items())
         self.assertLessEqual(outputs.items(), stack.outputs.items())
         self.assertEqual(self.launched(stack, "ImageId"), ["ami-12"] * 3)
 
     def test_the_rollback_of_that_update_keeps_the_names_of_the_nodes(self):
         stack = self.deploy(RELEASED_TEMPLATE, **EXISTING_VPC, ImageId="ami-12", PackageUrl=PACKAGE_URL)
-        self.cloud.fails = lambda node, data: node == 2 and "PACKAGE=" in data["UserData"]
+        stack.after_resource = fail_once_at("Node2")
         self.deploy(self.in_existing_vpc, check=False)
         self.assertEqual((stack.status, "NodeRecords" in stack.resources), ("UPDATE_ROLLBACK_COMPLETE", False))
         self.assertEqual(len(self.cloud.read("zones")[stack.outputs["HostedZoneId"]]["records"]), 3)
@@ -185,7 +185,7 @@ class StackTest(unittest.TestCase):
         self.workstation.canned_output = {"describe-stacks": '{"Stacks": []}'}
         done = self.create(check=False)
         self.assertIn("the stack no longer exists", done.stderr)
-        self.assertNotIn("the creation goes on", done.stderr)
+        self.assertNotIn("the operation goes on", done.stderr)
 
     def test_create_leaves_a_failed_stack_of_something_else_alone(self):
         self.cloud.fails = lambda node, data: True
@@ -236,7 +236,7 @@ class StackTest(unittest.TestCase):
         self.assertEqual((item["outputs"]["ImageId"], item["bootstrap_servers"].split(",")[0]), ("ami-13a1", "b1.millrace.internal:9092"))
         self.assertEqual(self.workstation.calls[-1][-2:], ["--region", "test-1"])
         self.assertIn("the stack events exists", self.create(check=False).stderr)
-        self.cloud.fails = lambda node, data: True
+        self.workstation.stacks[0].after_resource = fail_once_at("Node1")
         self.deploy(self.in_new_vpc, "--disable-rollback", InstanceType="m7i.xlarge", check=False)
         self.assertIn("exists, with the status UPDATE_FAILED", self.create(check=False).stderr)
 

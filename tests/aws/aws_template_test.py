@@ -2,12 +2,17 @@
 """Templates for 1 to 3 nodes in a zone, for a VPC that exists and for a new one: cfn-lint, and what it does not see."""
 
 import itertools
+import json
 import os
 import pathlib
+import re
+import sys
 import tempfile
 import unittest
+import unittest.mock
 
 import stack_template
+from cloudformation import needs
 from stack_template import harness
 
 SIZES = (1, 2, 3)
@@ -38,11 +43,12 @@ class TemplateTest(unittest.TestCase):
 
     def test_growth_changes_nothing_that_exists(self):
         for size, kind in itertools.product(SIZES[:-1], KINDS):
-            for section in ("Parameters", "Conditions", "Mappings", "Resources", "Outputs"):
+            for section in ("Parameters", "Conditions", "Resources", "Outputs"):
                 before, after = self.templates[size, kind][section], self.templates[size + 1, kind][section]
-                self.assertEqual({name: after[name] for name in before}, before)
+                changed = {name for name in before if after[name] != before[name]}
+                self.assertLessEqual(changed, {"Guard", "Rollout", "Function"} if section == "Resources" else set())
 
-    def test_nodes_are_replaced_one_by_one_in_the_zones_of_their_volumes(self):
+    def test_nodes_are_in_the_zones_of_their_volumes_and_no_update_stops_them(self):
         for (size, kind), template in self.templates.items():
             groups = of_type(template, "AutoScaling::AutoScalingGroup")
             self.assertEqual(list(groups), [f"Node{n}" for n in range(1, 3 * size + 1)])
@@ -50,12 +56,36 @@ class TemplateTest(unittest.TestCase):
             # Growth that fails must not be rolled back: that would delete the volumes of nodes that serve.
             self.assertEqual([name for name, group in groups.items() if "CreationPolicy" in group], ["Node1", "Node2", "Node3"])
             for group, volume, zone in zip(groups.values(), of_type(template, "EC2::Volume").values(), "ABC" * size, strict=True):
-                properties, update = group["Properties"], group["UpdatePolicy"]["AutoScalingRollingUpdate"]
+                properties = group["Properties"]
                 of_subnet = {"Ref": f"Zone{zone}"} if kind == "existing" else {"GetAtt": f"Subnet{zone}.AvailabilityZone"}
                 self.assertEqual((properties["VPCZoneIdentifier"], volume["Properties"]["AvailabilityZone"]), ([{"Ref": f"Subnet{zone}"}], of_subnet))
                 self.assertEqual((properties["MinSize"], properties["MaxSize"], properties["HealthCheckType"]), ("1", "1", "EC2"))
-                # CloudFormation refuses a pause of over an hour, and a MinInstancesInService that equals the group's maximum size.
-                self.assertEqual((update["MinInstancesInService"], update["PauseTime"], update["WaitOnResourceSignals"]), (0, "PT1H", True))
+                self.assertNotIn("UpdatePolicy", group)
+
+    def test_the_guard_runs_before_all_that_an_update_could_harm(self):
+        for template in self.templates.values():
+            def follows_guard(name, resources=template["Resources"]):
+                return name == "Guard" or any(follows_guard(each) for each in needs(resources[name]) & set(resources))
+            kinds = ("EC2::Volume", "EC2::LaunchTemplate", "EC2::Subnet", "EC2::VPCEndpoint", "Route53::HostedZone", "SSM::Parameter", "Logs::LogGroup")
+            for name in ["Role", "NodeGroup", "Access", "Image", *(each for kind in kinds for each in of_type(template, kind))]:
+                self.assertTrue(follows_guard(name), name)
+
+    def test_the_guard_knows_the_parameters_and_their_defaults(self):
+        for (_, kind), template in self.templates.items():
+            guarded = set(re.findall(r'\$\{(\w+)\}|"Ref": "(\w+)"', json.dumps(template["Resources"]["Guard"])))
+            with_default = {name: str(each["Default"]) for name, each in template["Parameters"].items() if "Default" in each}
+            # UsedBucket checks the first, and a rule the second.
+            self.assertLessEqual(set(with_default) - {"".join(each) for each in guarded}, {"ExistingBucket", "VpcId"})
+            function = {}
+            with unittest.mock.patch.dict(sys.modules, boto3=unittest.mock.Mock(), cfnresponse=unittest.mock.Mock()):
+                exec(template["Resources"]["Function"]["Properties"]["Code"]["ZipFile"], function)
+            if kind == "new":
+                self.assertEqual(function["DEFAULTS"], {name: value for name, value in with_default.items() if value})
+
+    def test_the_defaults_of_0_4_0_stay(self):
+        released = stack_template.parse((harness.ROOT / "tests" / "golden" / "aws" / "464a0ae.yaml").read_text())["Parameters"]
+        current = self.templates[1, "existing"]["Parameters"]
+        self.assertEqual({name: current[name].get("Default") for name in released}, {name: each.get("Default") for name, each in released.items()})
 
     def test_ports_are_open_to_named_groups_only(self):
         for template in self.templates.values():
@@ -68,7 +98,7 @@ class TemplateTest(unittest.TestCase):
         for (size, _), template in self.templates.items():
             kept = [each for kind in ("EC2::Volume", "KMS::Key", "SecretsManager::Secret", "S3::Bucket", "S3::BucketPolicy") for each in of_type(template, kind).values()]
             self.assertEqual([(each["DeletionPolicy"], each["UpdateReplacePolicy"]) for each in kept], [("RetainExceptOnCreate", "Retain")] * (3 * size + 4))
-            self.assertNotRegex(" ".join(stack_template.allowed_actions(template)), r"Detach|Delete(?!Object\b)|\*")
+            self.assertNotRegex(" ".join(stack_template.allowed_actions(template)), r"Detach|Delete(?!Object\b|Parameter\b)|\*")
 
     def test_the_bucket_is_private_and_expires_only_noncurrent_versions(self):
         resources = self.templates[1, "new"]["Resources"]
@@ -88,8 +118,7 @@ class TemplateTest(unittest.TestCase):
         self.assertEqual((done.stdout, "has no S3 prices" in done.stderr), (harness.run(plan).stdout, True))
 
     def test_other_keys_are_open_to_the_nodes_only_through_ec2_and_s3(self):
-        [policy] = self.templates[1, "existing"]["Resources"]["Role"]["Properties"]["Policies"]
-        conditions = [each.get("Condition") for each in policy["PolicyDocument"]["Statement"] if "kms:" in str(each["Action"]) and each["Resource"] == "*"]
+        conditions = [each.get("Condition") for each in stack_template.statements(self.templates[1, "existing"]) if "kms:" in str(each["Action"]) and each["Resource"] == "*"]
         self.assertEqual(conditions, [{"Bool": {"kms:GrantIsForAWSResource": "true"}}, {"StringLike": {"kms:ViaService": ["ec2.*.amazonaws.com", "s3.*.amazonaws.com"]}}])
 
     def test_a_new_vpc_needs_no_parameter_but_the_package(self):

@@ -8,7 +8,7 @@ import json
 import re
 import uuid
 
-from fake_tools import REGION, AwsError
+from fake_tools import REGION, AwsError, now_text
 from resources import Resource, ResourceFailure, provider_of
 
 ACCOUNT_ID = "111122223333"
@@ -16,6 +16,22 @@ ACCOUNT_ID = "111122223333"
 
 def invalid(reason):
     return AwsError("ValidationError", reason)
+
+
+def fail_once_at(failing):
+    """For Stack.after_resource. A cancelled update ends in the same way."""
+    failures = [ResourceFailure("Resource update cancelled")]
+
+    def after_resource(name):
+        if name == failing and failures:
+            raise failures.pop()
+    return after_resource
+
+
+def needs(definition):
+    """The names of the resources and parameters that a resource depends on."""
+    depends = definition.get("DependsOn", [])
+    return {*re.findall(r'(?:"Ref": "|"GetAtt": "|\$\{)(\w+)', json.dumps(definition)), *([depends] if isinstance(depends, str) else depends)}
 
 
 class Stack:
@@ -27,6 +43,18 @@ class Stack:
         self.touched = set()  # the resources that the last update has changed: a rollback changes no others
         # AWS documents this for an update without rollback. False: the failed resource stays as the update left it.
         self.returns_failed_resources = True
+        self.rolls_back_in_reverse = False  # AWS documents no order
+        self.after_resource = lambda name: None  # may raise ResourceFailure
+        self.change_sets, self.changed_at, self.is_protected = [], now_text(), False
+
+    @property
+    def status(self):
+        return self.cloud.read("stack_statuses")[self.id]
+
+    @status.setter
+    def status(self, value):
+        with self.cloud.state() as state:
+            state["stack_statuses"][self.id] = value
 
     def resolve(self, value):
         if isinstance(value, list):
@@ -96,13 +124,12 @@ class Stack:
         """The resources whose conditions hold, each after those that it names. Node groups come as late as they can, as they
         would in AWS, which works on independent resources at the same time."""
         wanted = {name: each for name, each in self.template["Resources"].items() if self.holds(each.get("Condition"))}
-
-        def needs(definition):
-            named = re.findall(r'(?:"Ref": "|"GetAtt": "|\$\{)(\w+)', json.dumps(definition))
-            depends = definition.get("DependsOn", [])
-            return {*named, *([depends] if isinstance(depends, str) else depends)} & set(wanted)
-        order = graphlib.TopologicalSorter({name: needs(each) for name, each in wanted.items()}).static_order()
-        return [(name, wanted[name]) for name in sorted(order, key=lambda name: bool(re.fullmatch(r"Node\d+", name)))]
+        order = graphlib.TopologicalSorter({name: needs(each) & set(wanted) for name, each in wanted.items()}).static_order()
+        order = sorted(order, key=lambda name: 2 if name == "Rollout" else bool(re.fullmatch(r"Node\d+", name)))
+        if self.rolls_back_in_reverse and "ROLLBACK" in self.status:
+            groups = [name for name in order if re.fullmatch(r"Node\d+", name)]
+            order = [groups.pop() if re.fullmatch(r"Node\d+", name) else name for name in order]
+        return [(name, wanted[name]) for name in order]
 
     def take(self, template, given):
         """Validates the input, as AWS does before an operation begins."""
@@ -138,7 +165,9 @@ class Stack:
             raise invalid(f"Stack:{self.id} is in {self.status} state and can not be updated.")
         before = self.template, self.parameters
         self.take(template, given)
-        self.status, self.touched = "UPDATE_IN_PROGRESS", set()
+        if before == (self.template, self.parameters) and self.status.endswith("_COMPLETE"):
+            raise invalid("No updates are to be performed.")
+        self.status, self.touched, self.changed_at = "UPDATE_IN_PROGRESS", set(), now_text()
         if self._provision(rolls_back):
             self._clean_up("UPDATE_COMPLETE")
         elif rolls_back:
@@ -155,6 +184,8 @@ class Stack:
             self.status = "UPDATE_ROLLBACK_FAILED"
 
     def delete(self):
+        if self.is_protected:
+            raise invalid(f"Stack [{self.name}] cannot be deleted while TerminationProtection is enabled")
         self.status = "DELETE_IN_PROGRESS"
         self.status = "DELETE_COMPLETE" if self._delete(self.resources) else "DELETE_FAILED"
 
@@ -173,7 +204,7 @@ class Stack:
             properties = self.resolve(definition.get("Properties", {}))
             if not (self._update if name in self.resources else self._create)(name, definition, properties, rolls_back):
                 return False
-        self.outputs = {name: self.resolve(each["Value"]) for name, each in self.template["Outputs"].items()}
+        self.outputs = {name: self.resolve(each["Value"]) for name, each in self.template["Outputs"].items() if self.holds(each.get("Condition"))}
         return True
 
     def _create(self, name, definition, properties, rolls_back):
@@ -189,11 +220,11 @@ class Stack:
         provider = provider_of(self, resource)
         replacing = [key for key in provider.replaced_by if properties.get(key) != before.get(key)]
         assert not replacing, f"the update would replace {name}, because of {replacing}"
-        resource.properties = properties
+        resource.old_properties, resource.properties = before, properties
         if self._attempt(resource, "UPDATE", provider.update):
             return True
         if not rolls_back and self.returns_failed_resources:
-            resource.properties = before
+            resource.old_properties, resource.properties = properties, before
             self._attempt(resource, "UPDATE", provider.update)
             resource.status = "UPDATE_FAILED"
         return False
@@ -211,6 +242,7 @@ class Stack:
         try:
             if verb != "DELETE" or resource.id:
                 action()
+            self.after_resource(resource.name)
         except ResourceFailure as failure:
             reason = str(failure)
         resource.status = f"{verb}_FAILED" if reason else f"{verb}_COMPLETE"
@@ -218,11 +250,14 @@ class Stack:
                             "ResourceStatus": resource.status, **({"ResourceStatusReason": reason} if reason else {})})
         return not reason
 
-    def describe(self):
-        return {"StackId": self.id, "StackName": self.name, "StackStatus": self.status,
+    def describe(self, status=None):
+        return {"StackId": self.id, "StackName": self.name, "StackStatus": status or self.status, "LastUpdatedTime": self.changed_at,
                 "Description": self.template["Description"], "TemplateDescription": self.template["Description"],
                 "Parameters": [{"ParameterKey": key, "ParameterValue": value} for key, value in self.parameters.items()],
                 "Outputs": [{"OutputKey": key, "OutputValue": value} for key, value in self.outputs.items()]}
 
+    def summaries(self):
+        return [{"LogicalResourceId": name, "PhysicalResourceId": each.id, "ResourceStatus": each.status} for name, each in self.resources.items()]
+
     def instance(self, node):
-        return self.resources[f"Node{node}"].instance
+        return self.cloud.scaling.instances[f"{self.name}/Node{node}"]

@@ -11,8 +11,10 @@ import json
 import os
 import pathlib
 import sys
+import time
 
 HOSTS_BYTES = 2048
+PARAMETER_BYTES_MAX = 4096
 REGION = "test-1"
 # As the aws command of Debian 12 shows them: without BaselineBandwidthInGbps.
 INSTANCE_TYPES = {
@@ -54,6 +56,16 @@ def as_list(value):
     return value if isinstance(value, list) else [value]
 
 
+def put_parameter(state, name, value):
+    assert len(value) <= PARAMETER_BYTES_MAX and "{{" not in value, value
+    state["parameters"][name] = value
+    state["parameter_versions"][name] = state["parameter_versions"].get(name, 0) + 1
+
+
+def now_text():
+    return time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime()) + f".{time.time_ns() % 10**9 // 1000:06}+00:00"
+
+
 def link_device(volumes, volume_id):
     os.symlink(volumes[volume_id]["loop"], f"/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_{volume_id.replace('-', '')}")
 
@@ -92,30 +104,92 @@ class Aws:
         return json.dumps({"Subnets": [{"CidrBlock": f"10.78.{number}.0/24", "AvailabilityZone": REGION + zone, "AvailabilityZoneId": f"test-az{zone}"}
                                        for number, zone in enumerate("abcd")]})
 
+    def ec2_modify_volume(self, volume_id, size, output):
+        self.state["volumes"][volume_id]["Size"] = int(size)
+        return json.dumps({"VolumeModification": {"TargetSize": int(size)}})
+
+    def ec2_describe_images(self, image_ids, query, output):
+        return "2026-12-01T10:00:00.000Z"
+
     def ec2_describe_instances(self, filters, output):
-        return json.dumps({"Reservations": [{"Instances": [{"InstanceId": name, "Tags": each["Tags"]}]}
+        def devices(name):
+            has_volume = any(each["InstanceId"] == name for volume in self.state["volumes"].values() for each in volume["Attachments"])
+            return [{"DeviceName": each} for each in ("/dev/xvda", "/dev/sdf")[:1 + has_volume]]
+        return json.dumps({"Reservations": [{"Instances": [{"InstanceId": name, "Tags": each["Tags"], "LaunchTime": each["launched"], "BlockDeviceMappings": devices(name)}]}
                                             for name, each in self.state["instances"].items() if each["runs"] and has_tags(each["Tags"], filters)]})
 
     def ec2_describe_launch_templates(self, launch_template_ids, output):
         return json.dumps({"LaunchTemplates": [{"LaunchTemplateId": each, "LatestVersionNumber": len(self.state["launch_templates"][each])}
                                                for each in as_list(launch_template_ids)]})
 
+    def ec2_describe_launch_template_versions(self, launch_template_id, versions, output):
+        data = self.state["launch_templates"][launch_template_id][-1 if versions == "$Latest" else int(versions) - 1]
+        return json.dumps({"LaunchTemplateVersions": [{"LaunchTemplateData": {**data, "UserData": base64.b64encode(data["UserData"].encode()).decode()}}]})
+
+    def autoscaling_describe_auto_scaling_groups(self, filters, output):
+        return json.dumps({"AutoScalingGroups": [each for each in self.state["groups"].values() if has_tags(each["Tags"], filters)]})
+
+    def autoscaling_terminate_instance_in_auto_scaling_group(self, instance_id, no_should_decrement_desired_capacity):
+        """scaling.py carries it out."""
+        found = [each for group in self.state["groups"].values() for each in group["Instances"] if each["InstanceId"] == instance_id]
+        if not found:
+            raise AwsError("ValidationError")
+        found[0]["LifecycleState"] = "Terminating"
+
+    def cloudformation_describe_stacks(self, stack_name, query, output):
+        return self.state["stack_statuses"][stack_name]
+
+    def logs_create_log_stream(self, log_group_name, log_stream_name):
+        if log_stream_name in self.state["logs"].setdefault(log_group_name, {}):
+            raise AwsError("ResourceAlreadyExistsException")
+        self.state["logs"][log_group_name][log_stream_name] = 0
+
+    def logs_put_log_events(self, log_group_name, log_stream_name, log_events):
+        """The lines go into a file, because every call reads and writes the state."""
+        events = json.loads(pathlib.Path(log_events.removeprefix("file://")).read_text())
+        times = [each["timestamp"] for each in events]
+        assert times == sorted(times) and times[-1] - times[0] < 86_400_000 and all(each["message"] for each in events)
+        self.state["logs"][log_group_name][log_stream_name] += len(events)
+        with open(self.directory / "cloudwatch", "a") as file:
+            file.writelines(f"{log_stream_name} {each['message']}\n" for each in events)
+
+    def _parameters(self, is_wanted):
+        return json.dumps({"Parameters": [{"Name": name, "Value": value, "Version": self.state["parameter_versions"].get(name, 1)}
+                                          for name, value in self.state["parameters"].items() if is_wanted(name)]})
+
+    def ssm_get_parameters(self, names, output):
+        return self._parameters(lambda name: name in as_list(names))
+
+    def ssm_get_parameters_by_path(self, path, output, recursive=False):
+        return self._parameters(lambda name: name.startswith(path + "/") if recursive else name.rpartition("/")[0] == path)
+
+    def ssm_delete_parameter(self, name):
+        assert "/turns/" in name, "the role may delete no other"
+        if self.state["parameters"].pop(name, None) is None:
+            raise AwsError("ParameterNotFound")
+
     def ssm_get_parameter(self, name, query, output):
         if name not in self.state["parameters"]:
             raise AwsError("ParameterNotFound")
         return self.state["parameters"][name]
 
-    def ssm_put_parameter(self, name, type, no_overwrite, value):
-        if name in self.state["parameters"]:
+    def ssm_put_parameter(self, name, type, value, no_overwrite=False, overwrite=False):
+        if overwrite and "/status/" not in name:
+            raise AwsError("AccessDeniedException")
+        if name in self.state["parameters"] and not overwrite:
             raise AwsError("ParameterAlreadyExists")
-        self.state["parameters"][name] = value
+        put_parameter(self.state, name, value)
 
-    def route53_change_resource_record_sets(self, hosted_zone_id, change_batch):
+    def route53_change_resource_record_sets(self, hosted_zone_id, change_batch, query=None, output=None):
         record = json.loads(change_batch)["Changes"][0]["ResourceRecordSet"]
         self.state["names"][record["Name"]] = record["ResourceRecords"][0]["Value"]
         self.state["zones"][hosted_zone_id]["records"][record["Name"]] = record
         if self.state["resolves_names"]:
             write_hosts(self.directory, self.state["names"])
+        return "/change/C1"
+
+    def route53_get_change(self, id, query, output):
+        return self.state["dns_status"]
 
     def kms_get_public_key(self, key_id, query, output):
         return self._openssl("pkey", "-in", self.directory / key_id, "-pubout", "-outform", "DER")
@@ -195,9 +269,40 @@ def print_instance_metadata(directory, path):
     return 0
 
 
+def node_pid():
+    """Returns nothing unless the node runs. An ended node stays a zombie until the test waits for it."""
+    with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+        pid = pathlib.Path("/run/millraced.pid").read_text()
+        if pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z":
+            return int(pid)
+
+
+def restart_node(directory):
+    if pid := node_pid():
+        os.kill(pid, 15)
+    while node_pid():
+        time.sleep(0.05)
+    return start_node(directory)
+
+
+def request_reboot(directory):
+    with account_state(directory) as state:
+        state["instances"][os.environ["FAKE_INSTANCE"]]["reboots"] = True
+    return 0
+
+
+def print_journal(directory, *words):
+    """The node's log, whose line numbers are the cursors."""
+    log = directory / os.environ["FAKE_INSTANCE"] / "node.log"
+    first = int(words[-1]) + 1 if "--after-cursor" in words else 0
+    for number, line in list(enumerate(log.read_text().splitlines() if log.exists() else []))[first:]:
+        print(json.dumps({"__CURSOR": str(number), "__REALTIME_TIMESTAMP": str(time.time_ns() // 1000), "MESSAGE": line}))
+    return 0
+
+
 def start_node(directory):
     import subprocess
-    if os.path.exists("/run/millraced.pid"):
+    if node_pid():
         return 0
     if os.path.realpath("/etc/systemd/system/millrace.service") == "/dev/null":
         return "Unit millrace.service is masked."
@@ -205,7 +310,7 @@ def start_node(directory):
     with account_state(directory) as state:
         address = state["instances"][os.environ["FAKE_INSTANCE"]]["local-ipv4"]
     if address.startswith("127."):  # the instances share one network, so none may listen on all addresses
-        subprocess.check_call(["sed", "-i", f"/^listeners=/s,://:,://{address}:,g", "/etc/millrace/millrace.properties"])
+        subprocess.check_call(["sed", "-i", f"/^listeners=/s,://:,://{address}:,g; /^millrace.http.listener=/s,0.0.0.0,{address},", "/etc/millrace/millrace.properties"])
     with open(directory / os.environ["FAKE_INSTANCE"] / "node.log", "ab") as log:
         node = subprocess.Popen(command, user="millrace", group="millrace", extra_groups=[], stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                 start_new_session=True)
@@ -214,5 +319,6 @@ def start_node(directory):
 
 
 if __name__ == "__main__":
-    tool = {"aws": aws, "metadata": print_instance_metadata, "start-node": start_node}[sys.argv[1]]
+    tool = {"aws": aws, "metadata": print_instance_metadata, "start-node": start_node, "restart-node": restart_node, "reboot": request_reboot,
+            "has-failed": lambda directory: int(not os.path.exists("/run/millraced.pid") or bool(node_pid())), "journal": print_journal}[sys.argv[1]]
     sys.exit(tool(pathlib.Path(os.environ["FAKE_ACCOUNT"]), *sys.argv[2:]))

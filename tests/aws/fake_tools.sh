@@ -1,6 +1,6 @@
 #!/bin/sh
-# What an instance of the tests has in place of aws, the metadata service (curl), systemctl and apt-get; chosen by the name
-# that it is called by. Python starts only where the account's state is needed, because its start is most of a call's time.
+# What an instance of the tests has in place of aws, the metadata service (curl), systemctl, journalctl and apt-get; chosen
+# by the name that it is called by. Python starts only where the account's state is needed, because its start is most of a call's time.
 set -eu
 with_account() { exec /usr/bin/python3 -S "$FAKE_ACCOUNT/fake_tools.pyc" "$@"; }
 for last; do :; done
@@ -19,10 +19,15 @@ case ${0##*/} in
     # The real systemctl edits the links of units. Only the node is started here: the tests run the boot step themselves.
     case " $* " in
       *" start"*" millrace.service "*) with_account start-node ;;
-      *" start "*) ;;
+      *" restart"*" millrace.service "*) with_account restart-node ;;
+      *" is-failed "*) with_account has-failed ;;
+      *" MainPID "*) cat /run/millraced.pid ;;
+      " reboot ") with_account reboot ;;
+      *" start "* | *" stop "*) ;;
       *) exec /bin/systemctl --root=/ --quiet "$@" ;;
     esac
     ;;
+  journalctl) with_account journal "$@" ;;
   apt-get)
     # Everything but the package is on this machine already. An image with /etc/apt/real has an archive of its own.
     [ ! -e /etc/apt/real ] || exec /usr/bin/apt-get "$@"
@@ -30,8 +35,9 @@ case ${0##*/} in
       echo "apt-get: command not found" >&2
       exit 1
     fi
-    case $last in
-      *.deb) exec dpkg --force-unsafe-io --no-triggers --install "$last" ;;
+    case " $* " in
+      *" --simulate "*) ;;
+      *".deb ") exec dpkg --force-unsafe-io --no-triggers --install "$last" ;;
     esac
     ;;
 esac

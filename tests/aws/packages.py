@@ -9,6 +9,8 @@ import tempfile
 
 from stack_template import harness
 
+from harness import released as releases  # found through stack_template
+
 NEWER_VERSION = "99.0.0"  # of millraced_newer: CMakeLists.txt
 
 
@@ -27,6 +29,20 @@ def built():
     harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "newer.deb"])
     empty_package(directory / "foreign.deb", "millrace", architecture="s390x")
     return {name: str(directory / f"{name}.deb") for name in ("current", "newer", "foreign")}
+
+
+def released(directory):
+    """The package of the previous release, with its boot step."""
+    programs = releases.built(releases.PREVIOUS.short_commit)
+    source, tree = programs.parents[2] / "deploy" / "aws", directory / "released"
+    harness.run(["dpkg-deb", "--raw-extract", built()["current"], tree])
+    for program in ("millrace", "millraced"):
+        harness.run(["strip", "-o", tree / "usr" / "bin" / program, programs / program])
+    shutil.rmtree(tree / "usr/lib/millrace/aws")
+    shutil.copytree(source / "boot", tree / "usr/lib/millrace/aws")
+    shutil.copy(source / "aws-node", tree / "usr/lib/millrace")
+    harness.run(["dpkg-deb", "-Znone", "--build", tree, directory / "released.deb"])
+    return str(directory / "released.deb")
 
 
 def empty_package(path, name, architecture="all"):

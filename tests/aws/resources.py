@@ -1,21 +1,21 @@
 """What the types of resource in the template do in the stand-in account. Other types only get an id."""
 
 import dataclasses
+import fnmatch
+import json
 import sys
+import time
 import types
 import unittest.mock
 import uuid
 
 import cloud
 import stack_template
-from fake_tools import INSTANCE_TYPES, AwsError
+from fake_tools import INSTANCE_TYPES, Aws, AwsError, put_parameter
+from scaling import ResourceFailure
 from stack_template import harness
 
 SIGNAL_SECONDS = 300
-
-
-class ResourceFailure(Exception):
-    pass
 
 
 @dataclasses.dataclass
@@ -26,7 +26,7 @@ class Resource:
     id: str = ""
     status: str = ""
     attributes: dict = dataclasses.field(default_factory=dict)
-    instance: object = None
+    old_properties: dict = dataclasses.field(default_factory=dict)
 
 
 class Provider:
@@ -68,11 +68,35 @@ class Volume(Provider):
 
     def create(self):
         facts = {name: self.resource.properties[name] for name in ("AvailabilityZone", "Tags")}
-        self.resource.id = self.cloud.create_volume(int(self.resource.name.removeprefix("Volume")), **facts)
+        self.resource.id = self.cloud.create_volume(int(self.resource.name.removeprefix("Volume")), **facts, Size=0)
+        self.update()
+
+    def update(self):
+        wanted = {name: int(self.resource.properties[name]) for name in ("Size", "Throughput", "Iops")}
+        with self.cloud.state() as state:
+            if wanted["Size"] < state["volumes"][self.resource.id]["Size"]:
+                raise ResourceFailure("New size cannot be smaller than existing size")
+            state["volumes"][self.resource.id].update(wanted)
 
     def delete(self):
         with self.cloud.state() as state:
             assert not state["volumes"].pop(self.resource.id)["Attachments"]
+
+
+class Parameter(Provider):
+    replaced_by = ("Name",)
+
+    def update(self):
+        with self.cloud.state() as state:
+            put_parameter(state, self.resource.properties["Name"], self.resource.properties["Value"])
+
+    def delete(self):
+        with self.cloud.state() as state:
+            state["parameters"].pop(self.resource.properties["Name"], None)
+
+
+class VPC(Provider):
+    replaced_by = ("CidrBlock",)
 
 
 class Key(Provider):
@@ -163,29 +187,27 @@ class LaunchTemplate(Provider):
 
 class AutoScalingGroup(Provider):
     def create(self):
-        self.resource.id = self.resource.name
-        self.launch(waits="CreationPolicy" in self.resource.definition)
+        self.resource.id = f"{self.stack.name}/{self.resource.name}"
+        self.replace(waits="CreationPolicy" in self.resource.definition)
 
     def update(self):
-        self.delete()
-        self.launch(waits=self.resource.definition["UpdatePolicy"]["AutoScalingRollingUpdate"]["WaitOnResourceSignals"])
+        """Only the templates of 0.4.0 and older have a rolling update."""
+        self.replace(waits=True) if "UpdatePolicy" in self.resource.definition else self.configure()
 
     def delete(self):
-        if self.resource.instance:
-            self.resource.instance.terminate()
-        self.resource.instance = None
+        self.cloud.scaling.terminate(self.resource.id, is_deleted=True)
 
-    def launch(self, waits):
+    def configure(self):
         properties = self.resource.properties
-        template, version = properties["LaunchTemplate"]["LaunchTemplateId"], properties["LaunchTemplate"]["Version"]
-        data = self.cloud.read("launch_templates")[template][int(version) - 1]
-        if data["InstanceType"] not in INSTANCE_TYPES:
-            raise ResourceFailure(f"Launching EC2 instance failed: no instance type {data['InstanceType']}")
-        tags = [{"Key": each["Key"], "Value": each["Value"]} for each in properties["Tags"]]
-        tags += [{"Key": "aws:ec2launchtemplate:id", "Value": template}, {"Key": "aws:ec2launchtemplate:version", "Value": version}]
-        self.cloud.set(updates=waits)
-        zone = self.cloud.subnet_zones[properties["VPCZoneIdentifier"][0]]
-        instance = self.resource.instance = self.cloud.start_instance(int(self.resource.name.removeprefix("Node")), zone, data, tags)
+        self.cloud.scaling.configure(self.resource.id, properties["LaunchTemplate"], self.cloud.subnet_zones[properties["VPCZoneIdentifier"][0]],
+                                     [{"Key": each["Key"], "Value": each["Value"]} for each in properties["Tags"]])
+
+    def replace(self, waits):
+        with self.cloud.scaling.lock:
+            self.configure()
+            self.cloud.scaling.terminate(self.resource.id)
+            self.cloud.set(updates=waits)
+            instance = self.cloud.scaling.launch(self.resource.id)
         if not waits:
             return
         try:
@@ -205,7 +227,8 @@ class LambdaClient:
 
     def __getattr__(self, operation):
         action = f"{self.service}:{operation.title().replace('_', '')}"
-        assert action in stack_template.allowed_actions(self.stack.template, "FunctionRole"), f"AccessDenied: {action}"
+        rights = stack_template.allowed_actions(self.stack.template, "FunctionRole")
+        assert any(fnmatch.fnmatch(action.lower(), each.lower()) for each in rights), f"AccessDenied: {action}"
 
         def call(**arguments):
             with self.stack.cloud.state() as state:
@@ -214,10 +237,52 @@ class LambdaClient:
 
     def _describe_stacks(self, state, StackName):
         assert StackName == self.stack.id
-        return {"Stacks": [self.stack.describe()]}
+        return {"Stacks": [self.stack.describe(state["stack_statuses"][StackName])]}
+
+    def get_paginator(self, operation):
+        return types.SimpleNamespace(paginate=lambda **arguments: [getattr(self, operation)(**arguments)])
+
+    def _list_stack_resources(self, state, StackName):
+        return {"StackResourceSummaries": self.stack.summaries()}
+
+    def _list_change_sets(self, state, StackName):
+        return {"Summaries": [{"ChangeSetName": name, "ExecutionStatus": "EXECUTE_IN_PROGRESS"} for name in self.stack.change_sets]}
 
     def _get_parameter(self, state, Name):
-        return {"Parameter": {"Value": state["parameters"][Name]}}
+        return {"Parameter": {"Value": Aws(None, state).ssm_get_parameter(Name, None, None)}}
+
+    def _put_parameter(self, state, Name, Type, Overwrite, Value):
+        put_parameter(state, Name, Value)
+
+    def _describe_volumes(self, state, Filters):
+        return {"Volumes": [each for name, each in state["volumes"].items() if name in Filters[0]["Values"]]}
+
+    def _describe_vpcs(self, state, VpcIds):
+        return {"Vpcs": [self.stack.resources["Vpc"].properties]}
+
+    def _describe_instances(self, state, Filters):
+        return json.loads(Aws(None, state).ec2_describe_instances([f"Name={each['Name']},Values={each['Values'][0]}" for each in Filters], None))
+
+    def _describe_launch_template_versions(self, state, LaunchTemplateId, Versions):
+        return json.loads(Aws(None, state).ec2_describe_launch_template_versions(LaunchTemplateId, *Versions, None))
+
+    def _list_attached_role_policies(self, state, RoleName):
+        return {"AttachedPolicies": [{"PolicyArn": each} for each in self.stack.resources["Role"].properties.get("ManagedPolicyArns") or []]}
+
+    def _terminate_instance_in_auto_scaling_group(self, state, InstanceId, ShouldDecrementDesiredCapacity):
+        Aws(None, state).autoscaling_terminate_instance_in_auto_scaling_group(InstanceId, not ShouldDecrementDesiredCapacity)
+
+    def _associate_vpc_with_hosted_zone(self, state, HostedZoneId, VPC):
+        state["zones"][HostedZoneId]["vpcs"].append(VPC)
+
+    def _disassociate_vpc_from_hosted_zone(self, state, HostedZoneId, VPC):
+        state["zones"][HostedZoneId]["vpcs"].remove(VPC)
+
+    def _authorize_security_group_ingress(self, state, GroupId, IpProtocol, FromPort, ToPort, CidrIp):
+        state.setdefault("ingress", []).append([FromPort, CidrIp])
+
+    def _revoke_security_group_ingress(self, state, GroupId, IpProtocol, FromPort, ToPort, CidrIp):
+        state["ingress"].remove([FromPort, CidrIp])
 
     def _describe_instance_types(self, state, InstanceTypes):
         if InstanceTypes[0] not in INSTANCE_TYPES:
@@ -234,7 +299,7 @@ class LambdaClient:
         delete_records(state, HostedZoneId, ChangeBatch)
 
 
-def invoke_function(source, event, boto3):
+def invoke_function(source, event, boto3, sleep=time.sleep):
     """Runs the function's source as Lambda would; returns its one response."""
     responses = []
 
@@ -244,6 +309,7 @@ def invoke_function(source, event, boto3):
     module = {}
     with unittest.mock.patch.dict(sys.modules, boto3=boto3, cfnresponse=cfnresponse):
         exec(source, module)
+    module["time"] = types.SimpleNamespace(time=time.time, sleep=sleep)
     module["handler"](event, None)
     [response] = responses
     return response
@@ -264,8 +330,10 @@ class Custom(Provider):
         assert not function.status.startswith("DELETE") and self.resource.properties["ServiceToken"] == f"arn:{function.id}"
         event = {"RequestType": request, "StackId": self.stack.id, "ResourceType": self.resource.definition["Type"],
                  "ResourceProperties": self.resource.properties, **({} if request == "Create" else {"PhysicalResourceId": self.resource.id})}
+        if request == "Update":
+            event["OldResourceProperties"] = self.resource.old_properties
         boto3 = types.SimpleNamespace(client=lambda service: LambdaClient(self.stack, service))
-        response = invoke_function(function.properties["Code"]["ZipFile"], event, boto3)
+        response = invoke_function(function.properties["Code"]["ZipFile"], event, boto3, self.cloud.pause)
         assert self.resource.id in ("", response["PhysicalResourceId"]), "a new physical id is a replacement"
         self.resource.id = response["PhysicalResourceId"]
         if response["Status"] != "SUCCESS":
@@ -273,7 +341,7 @@ class Custom(Provider):
         self.resource.attributes = response["Data"]
 
 
-PROVIDERS = {each.__name__: each for each in (Subnet, SecurityGroup, Role, Volume, Key, Secret, Bucket, HostedZone, LaunchTemplate, AutoScalingGroup)}
+PROVIDERS = {each.__name__: each for each in (Subnet, SecurityGroup, Role, Volume, Parameter, VPC, Key, Secret, Bucket, HostedZone, LaunchTemplate, AutoScalingGroup)}
 
 
 def provider_of(stack, resource):

@@ -33,12 +33,20 @@ def load(nodes_per_az, *flags):
 
 
 def user_data(template, node, values):
-    text = template["Resources"][f"Template{node}"]["Properties"]["LaunchTemplateData"]["UserData"]["Fn::Base64"]["Sub"][0]
-    values = {**values, "Install": template["Mappings"]["UserData"]["Install"]["Script"]}
-    return re.sub(r"\$\{(.*?)\}", lambda found: values[found[1]], text)
+    def filled(text):
+        return re.sub(r"\$\{(.*?)\}", lambda found: values[found[1]], text)
+    common = template["Resources"]["Common"]["Properties"]
+    values = {**values, "Common.Start": filled(common["Start"]["Sub"]), "Common.End": common["End"]}
+    return filled(template["Resources"][f"Template{node}"]["Properties"]["LaunchTemplateData"]["UserData"]["Fn::Base64"]["Sub"][0])
+
+
+def statements(template, role="Role"):
+    """Also those that depend on a condition, and those of separate policies."""
+    policies = [*template["Resources"][role]["Properties"]["Policies"],
+                *(each["Properties"] for each in template["Resources"].values() if {"Ref": role} in each.get("Properties", {}).get("Roles", []) and each["Type"] == "AWS::IAM::Policy")]
+    return [each["If"][1] if "If" in each else each for policy in policies for each in policy["PolicyDocument"]["Statement"]]
 
 
 def allowed_actions(template, role="Role"):
-    [policy] = template["Resources"][role]["Properties"]["Policies"]
-    actions = [each["Action"] for each in policy["PolicyDocument"]["Statement"] if each["Effect"] == "Allow"]
+    actions = [each["Action"] for each in statements(template, role) if each["Effect"] == "Allow"]
     return [name for each in actions for name in ([each] if isinstance(each, str) else each)]

@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import socketserver
 import subprocess
@@ -17,12 +18,13 @@ import resources
 import stack_template
 from cloud import zone_of
 from cloudformation import ACCOUNT_ID, Stack, invalid
-from fake_tools import REGION, Aws, AwsError, as_list, flags_of, has_tags
+from fake_tools import INSTANCE_TYPES, REGION, Aws, AwsError, as_list, flags_of, has_tags, put_parameter
 from stack_template import harness
 
 DIRECT_UPLOAD_BYTES_MAX = 51_200
 VERSIONS_PER_REQUEST_MAX = 1000
 BUCKET = f"millrace-{ACCOUNT_ID}-{REGION}"
+OPERATIONS_THAT_MOVE_NODES = ("create-stack", "update-stack", "deploy", "put-parameter", "terminate-instances")
 EXISTING_VPC = {"VpcId": "vpc-1", "ClientSecurityGroupId": "sg-1", "MonitoringSecurityGroupId": "sg-2",
                 **{f"Subnet{zone}": f"subnet-{zone}" for zone in "ABC"}, **{f"Zone{zone}": zone_of(node) for node, zone in enumerate("ABC", 1)}}
 
@@ -64,19 +66,33 @@ class Operations:
         self.stacks.append(stack)
         return {"StackId": stack.id}
 
-    def cloudformation_update_stack(self, stack_name, parameters, capabilities, disable_rollback=False, template_body=None, template_url=None):
+    def cloudformation_update_stack(self, stack_name, parameters, capabilities, disable_rollback=False, template_body=None, template_url=None,
+                                    use_previous_template=False, change_set=None):
         stack = self.stack(stack_name)
-        stack.update(self.template(template_body, template_url), {each["ParameterKey"]: each["ParameterValue"] for each in json.loads(parameters)}, not disable_rollback)
+        given = {each["ParameterKey"]: stack.parameters[each["ParameterKey"]] if each.get("UsePreviousValue") else each["ParameterValue"] for each in json.loads(parameters)}
+        stack.change_sets = [change_set] if change_set else []
+        stack.update(stack.template if use_previous_template else self.template(template_body, template_url), given, not disable_rollback)
         return {"StackId": stack.id}
 
     def cloudformation_deploy(self, stack_name, template_file, capabilities, parameter_overrides=(), disable_rollback=False):
         body = pathlib.Path(self.request["cwd"], template_file).read_text()
         earlier = self.find(stack_name)
         given = {**(earlier.parameters if earlier else {}), **dict(each.split("=", 1) for each in as_list(parameter_overrides or []))}
-        parameters = [{"ParameterKey": key, "ParameterValue": value} for key, value in given.items() if key in stack_template.parse(body)["Parameters"]]
-        (self.cloudformation_update_stack if earlier else self.cloudformation_create_stack)(stack_name, json.dumps(parameters), capabilities, disable_rollback, body)
+        declared = stack_template.parse(body)["Parameters"]
+        parameters = json.dumps([{"ParameterKey": key, "ParameterValue": value} for key, value in given.items() if key in declared])
+        try:
+            if earlier:
+                self.cloudformation_update_stack(stack_name, parameters, capabilities, disable_rollback, body, change_set="awscli-cloudformation-package-deploy-1")
+            else:
+                self.cloudformation_create_stack(stack_name, parameters, capabilities, disable_rollback, body)
+        except AwsError as error:
+            if "No updates" not in error.args[-1]:
+                raise
         if self.stack(stack_name).status not in ("CREATE_COMPLETE", "UPDATE_COMPLETE"):
             raise AwsError("Failed to create/update the stack")
+
+    def cloudformation_update_termination_protection(self, stack_name, enable_termination_protection=False, no_enable_termination_protection=False):
+        self.stack(stack_name).is_protected = enable_termination_protection
 
     def cloudformation_continue_update_rollback(self, stack_name):
         self.stack(stack_name).roll_back_update()
@@ -99,8 +115,38 @@ class Operations:
         return {"StackSummaries": [each.describe() for each in self.stacks if each.status == stack_status_filter]}
 
     def cloudformation_list_stack_resources(self, stack_name):
-        return {"StackResourceSummaries": [{"LogicalResourceId": name, "PhysicalResourceId": each.id, "ResourceStatus": each.status}
-                                           for name, each in self.stack(stack_name).resources.items()]}
+        return {"StackResourceSummaries": self.stack(stack_name).summaries()}
+
+    def of_account(self, operation, *arguments):
+        """An operation that the nodes use too."""
+        with self.cloud.state() as state:
+            return json.loads(getattr(Aws(self.cloud.directory, state), operation)(*arguments) or "null")
+
+    def autoscaling_describe_auto_scaling_groups(self, filters):
+        return self.of_account("autoscaling_describe_auto_scaling_groups", filters, "json")
+
+    def autoscaling_describe_scaling_activities(self, auto_scaling_group_name, max_items):
+        return {"Activities": self.cloud.read("groups")[auto_scaling_group_name]["Activities"]}
+
+    def ec2_describe_instance_type_offerings(self, location_type, filters):
+        return {"InstanceTypeOfferings": [{"Location": each} for each in self.cloud.read("offering_zones") if filters.rpartition("=")[2] in INSTANCE_TYPES]}
+
+    def ec2_describe_images(self, image_ids):
+        return {"Images": [] if image_ids == "ami-0" else [{"Architecture": "arm64" if image_ids.startswith("ami-13b") else "x86_64"}]}
+
+    def logs_tail(self, group, since, log_stream_name_prefix=""):
+        assert group in self.cloud.read("logs")
+        return ["grep", "-e", f"^{log_stream_name_prefix}", str(self.cloud.directory / "cloudwatch")]
+
+    def ssm_get_parameter(self, name):
+        found = self.of_account("ssm_get_parameters", name, "json")["Parameters"]
+        if not found:
+            raise AwsError("ParameterNotFound")
+        return {"Parameter": found[0]}
+
+    def ssm_put_parameter(self, name, type, overwrite, value):
+        with self.cloud.state() as state:
+            put_parameter(state, name, value)
 
     def sts_get_caller_identity(self):
         return {"Account": ACCOUNT_ID}
@@ -117,23 +163,20 @@ class Operations:
                 raise AwsError("VolumeInUse")  # which leaves the state as it was
 
     def ec2_describe_instances(self, filters):
-        with self.cloud.state() as state:
-            return json.loads(Aws(self.cloud.directory, state).ec2_describe_instances(filters, "json"))
+        return self.of_account("ec2_describe_instances", filters, "json")
 
     def ec2_terminate_instances(self, instance_ids):
         """The instance's Auto Scaling group launches another."""
-        [(stack, group)] = [(stack, each) for stack in self.stacks for each in stack.resources.values() if each.instance and each.instance.id == instance_ids]
-        resources.provider_of(stack, group).delete()
-        resources.provider_of(stack, group).launch(waits=False)
+        self.of_account("autoscaling_terminate_instance_in_auto_scaling_group", instance_ids, True)
 
     def ec2_get_console_output(self, latest, instance_id):
         return {"Output": self.cloud.instances[instance_id].console()}
 
-    def ssm_start_session(self, target):
-        return self.cloud.instances[target].inside("exec sh -e")
+    def ssm_start_session(self, target, document_name=None, parameters=None):
+        return ["echo", target, document_name, parameters] if document_name else self.cloud.instances[target].inside("exec sh -e")
 
-    def ssm_get_parameters_by_path(self, path, recursive):
-        return {"Parameters": [{"Name": name} for name in self.cloud.read("parameters") if name.startswith(path + "/")]}
+    def ssm_get_parameters_by_path(self, path, recursive=False):
+        return self.of_account("ssm_get_parameters_by_path", path, "json", recursive)
 
     def ssm_delete_parameters(self, names):
         if len(as_list(names)) > 10:
@@ -258,7 +301,10 @@ class Workstation:
             return {"out": "", "err": f"\nAn error occurred ({error.args[0]}) when calling the {operation} operation: {error.args[-1]}\n"}
         except Exception:
             return {"out": "", "err": traceback.format_exc()}
-        return {"exec": response} if operation == "start-session" else {"out": json.dumps(response) if response else "", "err": ""}
+        finally:
+            if operation in OPERATIONS_THAT_MOVE_NODES:
+                self.cloud.settle()
+        return {"exec": response} if operation in ("start-session", "tail") else {"out": json.dumps(response) if response else "", "err": ""}
 
     def run(self, script, **options):
         return harness.run(["bash", "-ec", f"cd {self.directory}\n{script}"], env=self.environment, seconds=600, **options)
@@ -279,7 +325,7 @@ class Workstation:
     def deploy(self, template, *flags, check=True, **parameters):
         """aws cloudformation deploy, of the stack "events"; returns that stack."""
         (self.directory / "millrace.yaml").write_text(template)
-        overrides = " ".join(f"{key}={value}" for key, value in parameters.items())
+        overrides = " ".join(shlex.quote(f"{key}={value}") for key, value in parameters.items())
         done = self.run(f"aws cloudformation deploy --stack-name events --template-file millrace.yaml --capabilities CAPABILITY_IAM {' '.join(flags)} "
                         f"{'--parameter-overrides' if overrides else ''} {overrides}", check=check)
         assert "Traceback" not in done.stderr, done.stderr

@@ -1,4 +1,5 @@
 millrace_process_test(helm_chart SECONDS 30)
+millrace_process_test(sidecar SECONDS 40)
 
 # These run in the sandbox of sandbox.py, which needs root.
 function(millrace_sandbox_test name script timeout)

@@ -82,6 +82,19 @@ class HelmChartTest(unittest.TestCase):
             self.assertEqual([each["regex"] for each in endpoint.get("metricRelabelings", [])],
                              [each["regex"] for each in job.get("metric_relabel_configs", [])])
 
+    def test_the_service_monitor_sets_the_labels_of_the_scrape_configuration(self):
+        [job, *_] = yaml.safe_load((tools.ROOT / "deploy/monitoring/prometheus.yml").read_text())["scrape_configs"]
+        wanted = {*job["static_configs"][0]["labels"], "kubernetes_pod_name"} - {"namespace"}  # the operator sets that
+        for endpoint in render(**EVERYTHING)["ServiceMonitor", "main"]["spec"]["endpoints"]:
+            self.assertLessEqual(wanted, {each["targetLabel"] for each in endpoint["relabelings"]})
+
+    def test_a_copy_of_the_chart_is_complete(self):
+        self.assertEqual([path for path in CHART.rglob("*") if path.is_symlink()], [])
+
+    def test_the_pods_take_an_affinity(self):
+        affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": []}}}
+        self.assertEqual(pod(affinity=affinity)["spec"]["affinity"], affinity)
+
     def test_the_chart_has_the_version_of_the_programs(self):
         chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
         self.assertEqual(chart["version"], chart["appVersion"])

@@ -23,6 +23,18 @@ STUCK_OR_KEEPING_UP = [END, ("kafka_consumergroup_current_offset", GROUP + ',par
 # For each alert, its series: name, labels, samples that fire, samples that nearly do. A+B grows by B each minute.
 CASES = [
     ("NodeDown", [("up", "", 0, 1), ("up", 'job="other"', 1, 0)]),
+    ("NodeGone", [("up", "", "1x20", "1x20"), ("up", OTHER_NODE, 1, 1), ("kafka_brokers", OTHER_NODE, 2, 1)]),
+    ("NodeGone", [("up", "", "1x20", "1x20"), ("up", OTHER_NODE, 1, "1x20")]),
+    ("ClusterGone", [("up", "", "1x20", "1x20"), ("up", OTHER_NODE, "1x20", 0)]),
+    ("MaintenanceStuck", [("millrace_maintenance_turn_seconds", 'holder="2"', 3601, 3599)]),
+    ("WritesRefused", [("millrace_disk_full", "", 1, 0)]),
+    ("ConsumerStopped", [("millrace_group_lag_seconds", GROUP, 3601, 3601), ("kafka_consumergroup_members", 'consumergroup="g"', "1x20 0x100", 0)]),
+    ("ConsumerStopped", [("millrace_group_lag_seconds", GROUP, 3601, 3601), ("kafka_consumergroup_members", 'consumergroup="g"', 0, 0),
+                         ("kafka_consumergroup_current_offset_sum", GROUP, "1x20 2x100", "0+1")]),
+    # With a lean configuration:
+    ("ConsumerLagging", [("millrace_group_lag_seconds", GROUP, 901, 901), ("kafka_consumergroup_members", 'consumergroup="g"', 1, 1),
+                         ("kafka_consumergroup_current_offset_sum", GROUP, 5, "5+100"), ("kafka_consumergroup_lag_sum", GROUP, 10, 10)]),
+    ("UnreadRecordsLost", [("millrace_group_topic_records_lost_total", GROUP, "0+1", 7)]),
     ("NoController", [(CONTROLLER + "activecontrollercount", "", 0, 1), ("up", "", 1, 1)]),
     ("NoController", [("up", "", 0, None)]),
     ("NodeCutOff", [("kafka_server_raftmetrics_current_leader", "", -1, -1), (CONTROLLER + "activecontrollercount", OTHER_NODE, 1, 0)]),
@@ -126,6 +138,29 @@ class AlertRulesTest(unittest.TestCase):
             (directory / f"{alert}.rule").write_text(yaml.safe_dump({"groups": [{"name": alert, "rules": [rule]}]}))
             (directory / f"{alert}.test").write_text(yaml.safe_dump({"rule_files": [f"{alert}.rule"], "tests": tests[alert]}))
         harness.run(["promtool", "test", "rules", *directory.glob("*.test")])
+
+    def test_one_dead_node_gives_one_alert_that_names_it(self):
+        survivor = [("up", 1), ("kafka_brokers", 2), (CONTROLLER + "activecontrollercount", 1), (CONTROLLER + "fencedbrokercount", 1),
+                    (CONTROLLER + "offlinepartitionscount", 1), ("millrace_replicated_partitions_offline", 0), ("millrace_topic_isr_margin", 0),
+                    (REPLICAS + "underreplicatedpartitions", 1), ("millrace_partitions_moving", 0)]
+        inputs = [*(series(name, OTHER_NODE, value) for name, value in survivor), *(series("millrace_az_loss_safe", f'{OTHER_NODE},az="{az}"', 0) for az in "bc")]
+        tests = [{"interval": "1m", "input_series": [*inputs, series("up", "", samples)], "promql_expr_test": [
+            {"expr": 'count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))', "eval_time": "60m",
+             "exp_samples": [{"labels": f'{{alertname="{alert}", instance="a"}}', "value": 1}]}]} for alert, samples in (("NodeDown", 0), ("NodeGone", "1x1"))]
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "test.yml")
+        file.write_text(yaml.safe_dump({"rule_files": [str(harness.ROOT / "deploy/monitoring/rules.yml")], "tests": tests}))
+        harness.run(["promtool", "test", "rules", file])
+
+    def test_prometheus_accepts_each_form_of_the_configuration(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "millrace-rules.yml").write_text(prometheus.printed("rules"))
+        for flags in (["--lean", "b1"], ["--aws", "main-events", "--region", "eu-west-1", "--lean"], ["--aws", "events", "--region", "eu-west-1", "--cluster", "live"]):
+            text = prometheus.printed("scrape-config", *flags)
+            (folder / "prometheus.yml").write_text(text)
+            harness.run(["promtool", "check", "config", folder / "prometheus.yml"])
+        for job in yaml.safe_load(text)["scrape_configs"]:
+            self.assertEqual(job["ec2_sd_configs"][0]["filters"][0], {"name": "tag:millrace:cluster", "values": ["events"]})
+            self.assertIn({"target_label": "cluster", "replacement": "live"}, job["relabel_configs"])
 
     def test_each_rule_has_its_section_and_each_page_a_real_fault(self):
         rules = prometheus.rules()

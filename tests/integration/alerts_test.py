@@ -34,7 +34,7 @@ class AlertsTest(unittest.TestCase):
         tempfile.tempdir = str(self.directory)
         self.addCleanup(setattr, tempfile, "tempdir", None)
 
-    def start_cluster(self, **options):
+    def start_cluster(self, unknown_nodes=0, **options):
         self.cluster = QuorumCluster(self, 3)
         self.cluster.add(4)
         for node in self.cluster.nodes:
@@ -42,7 +42,7 @@ class AlertsTest(unittest.TestCase):
         self.cluster.start()
         self.millrace("topic", "create", "orders", "-p", "8", "-r", "3")
         self.millrace("topic", "create", "single", "-p", "4", "-r", "1")
-        self.prometheus = Prometheus(self, self.cluster.nodes, **options)
+        self.prometheus = Prometheus(self, self.cluster.nodes[:4 - unknown_nodes], **options)
 
     def millrace(self, *arguments):
         return self.cluster.millrace(self.cluster.address, *arguments)
@@ -65,8 +65,15 @@ class AlertsTest(unittest.TestCase):
         self.place("strict", "4,3", "-c", "min.insync.replicas=2")
         self.millrace("partition", "move", "single", "0", "--replicas", "3", "--wait", "60s")
         third, fourth = self.cluster.nodes[2:]
-        with self.fault("NodeDown", "IsrBelowTarget", "WritesRefused", "UnreplicatedPartitionsOffline") as alerts:
+        with self.fault("NodeDown", "WritesRefused") as alerts:
             third.kill()
+        with self.fault("NodeGone"):
+            self.prometheus.discover([node for node in self.cluster.nodes if node is not third])
+        self.assertEqual(self.prometheus.firing(), {"NodeGone", "WritesRefused"})
+        with self.fault("ClusterGone"):
+            self.prometheus.discover([])
+        self.prometheus.discover(self.cluster.nodes)
+        self.prometheus.wait_until_cleared("NodeGone", "ClusterGone")
         with self.fault("PartitionsOffline"):
             fourth.kill()
         self.assertIn("strict-0 has no leader; eligible leader replicas: 3", self.millrace("topic", "describe", "strict").stderr)
@@ -75,6 +82,12 @@ class AlertsTest(unittest.TestCase):
             self.millrace("partition", "elect", "pair", "0", "--unclean", "--accept-loss")
         fourth.start()
         self.prometheus.wait_until_cleared(*alerts, "PartitionsOffline", "UncleanElection")
+
+    def test_a_node_that_prometheus_has_never_seen_is_lost(self):
+        self.start_cluster(unknown_nodes=1)
+        self.millrace("partition", "move", "single", "0", "--replicas", "4", "--wait", "60s")
+        with self.fault("IsrBelowTarget", "UnreplicatedPartitionsOffline"):
+            self.cluster.nodes[3].kill()
 
     def test_quorum_and_certificates(self):
         self.start_cluster()

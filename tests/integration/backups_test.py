@@ -105,8 +105,8 @@ class BackupsTest(unittest.TestCase):
         self.millrace("topic", "create", "orders", "-p", "1", "-c", "min.insync.replicas=3")
         [partition] = self.cluster.items(self.cluster.address, "topic", "describe", "orders")[0]["partitions"]
         quorum_leader = self.cluster.items(self.cluster.address, "quorum", "describe")[0]["leader_id"]
-        leader = self.cluster.node(partition["leader"])
-        follower = self.cluster.node(min(set(partition["replicas"]) - {partition["leader"], quorum_leader}))
+        leader = self.cluster.node(partition["leader_id"])
+        follower = self.cluster.node(min(set(partition["replicas"]) - {partition["leader_id"], quorum_leader}))
         follower.process.send_signal(signal.SIGSTOP)
         self.addCleanup(follower.process.send_signal, signal.SIGCONT)
         harness.run(["kcat", "-P", "-b", leader.address, "-t", "orders", "-X", "acks=1"], stdin=lines(0, 100))

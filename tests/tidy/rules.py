@@ -82,7 +82,7 @@ LIBRARIES = {
     r"avro(/.*|\.h)": ["inspect/formats"],
     r"yaml-cpp/.*": ["cli/apply", "tests"],
     r"grpc(pp)?/.*": ["node/peer", "tests/unit/node/peer"],
-    r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "broker/handlers/66_list_transactions.cc",
+    r"re2/.*": ["node/tls", "cli/commands/topic_choice.cc", "cli/aws/stack_settings.cc", "broker/handlers/66_list_transactions.cc",
                 "broker/groups/consumer/topic_catalog.cc", "broker/mirror/name_patterns.cc", "inspect/record_filter.cc",
                 "inspect/required_words.cc", "tests/unit/inspect",
                 "tests/fuzz"],

@@ -5,6 +5,7 @@
 #include "controller/metadata/subjects/acls.h"
 #include "controller/metadata/subjects/backups.h"
 #include "controller/metadata/subjects/credentials.h"
+#include "controller/metadata/subjects/maintenance.h"
 #include "controller/metadata/subjects/mirrors.h"
 #include "controller/metadata/subjects/quotas.h"
 #include "controller/metadata/subjects/tiers.h"
@@ -15,7 +16,7 @@ namespace millrace::controller {
 
 /// The order is that of a snapshot. A new subject goes to the end of the second list.
 using SubjectsBeforeTopics = TypeList<AclsImage, CredentialsImage, QuotasImage, MirrorsImage>;
-using SubjectsAfterTopics = TypeList<TiersImage, BackupsImage>;
+using SubjectsAfterTopics = TypeList<TiersImage, BackupsImage, MaintenanceImage>;
 using Subjects = decltype(SubjectsBeforeTopics() + SubjectsAfterTopics());
 
 template <class... Subject>

@@ -25,6 +25,23 @@ capacity_settings() {
   echo "$settings"
 }
 
+# The node reads its file only at a start, so a new speed of the volume becomes a setting of this node in the cluster. A
+# value that an operator has set stays.
+refresh_disk_capacity() {
+  local key=millrace.capacity.disk.bytes.per.second own=$MOUNT/disk-capacity wanted shown
+  setting() { ask_cluster "$NAME:9094" config show "$key" --node "$NODE" | jq -r '.items[] | "\(.source) \(.value)"'; }
+  read_volume
+  wanted=$(capacity_settings 2>/dev/null | sed -n "s/^$key=//p")
+  shown=$(setting)
+  if [ "$shown" = "node $(content_of "$own")" ]; then
+    ask_cluster "$NAME:9094" config unset "$key" --node "$NODE" >/dev/null
+    shown=$(setting)
+  fi
+  [[ $shown == "file "* && $shown != "file $wanted" ]] && ! grep -qs "^$key=" "$STATE/settings" || return 0
+  echo "$wanted" >"$own"
+  ask_cluster "$NAME:9094" config set "$key=$wanted" --node "$NODE" >/dev/null
+}
+
 # Prints the setting for two journal files of 1 GiB, which make checkpoints rare. Both are preallocated, and a start after
 # a crash reads both into memory, so a small instance or a small or full volume keeps the default. The kernel of an
 # instance with 8 GiB reports less than that. cli/capacity/plan.cc assumes this rule.

@@ -3,8 +3,13 @@
 
 export AWS_PAGER='' AWS_RETRY_MODE=standard AWS_MAX_ATTEMPTS=8
 
-# One line in the journal and in the instance's console log.
-say() { printf 'millrace: %s\n' "$(tr -s '\n ' ' ' <<<"$*" | sed 's/ $//')" >&2; }
+# One line in the journal and in the instance's console log. The last one is kept for the node's status.
+say() {
+  local line
+  line=$(tr -s '\n ' ' ' <<<"$*" | sed 's/ $//')
+  printf 'millrace: %s\n' "$line" >&2
+  [ -z "${SCRATCH:-}" ] || echo "$line" >"$SCRATCH/said"
+}
 fail() {
   say "$*"
   exit 1
@@ -20,6 +25,11 @@ report_wait() {
   REPORTED_AT=$SECONDS
   say "node $NODE waits: $*"
 }
+
+# Prints the seconds since the file was changed; a missing file is very old.
+age_of() { echo $(($(date +%s) - $(stat -c %Y "$1" 2>/dev/null || echo 0))); }
+# Prints nothing for a missing file.
+content_of() { cat "$1" 2>/dev/null || true; }
 
 instance_fact() {
   local url=http://169.254.169.254/latest token options=(--fail --silent --show-error --noproxy '*' --max-time 5 --retry 5)
@@ -51,11 +61,18 @@ parameter() { try_aws ParameterNotFound ssm get-parameter --name "/millrace/$STA
 put_once() { try_aws ParameterAlreadyExists ssm put-parameter --name "/millrace/$STACK/$1" --type String --no-overwrite --value="$2" >/dev/null; }
 
 publish_name() {
-  local change
+  local change status
   ADDRESS=$(instance_fact local-ipv4)
   change=$(jq -nc --arg name "$NAME" --arg address "$ADDRESS" \
     '{Changes: [{Action: "UPSERT", ResourceRecordSet: {Name: $name, Type: "A", TTL: 10, ResourceRecords: [{Value: $address}]}}]}')
-  call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" >/dev/null
+  change=$(call_aws route53 change-resource-record-sets --hosted-zone-id "$HOSTED_ZONE" --change-batch "$change" --query ChangeInfo.Id --output text)
+  # A resolver that is asked too early remembers the name as missing for 15 minutes. The role of 0.4.0 may not ask.
+  while [ -n "${TAKES_TURNS:-}" ]; do
+    status=$(call_aws route53 get-change --id "$change" --query ChangeInfo.Status --output text)
+    [ "$status" != INSYNC ] || break
+    report_wait "Route 53 has not yet spread $NAME"
+    sleep "$PAUSE_SECONDS"
+  done
 }
 
 # Prints a message about the first name of nodes 1 to 3 that does not resolve; nothing if all resolve.

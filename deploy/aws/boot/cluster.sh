@@ -7,6 +7,12 @@ id_of_hex() { tr -d - <<<"${1^^}" | basenc -d --base16 | basenc --base64url | tr
 first_nodes() { echo "b1.$DOMAIN:$1,b2.$DOMAIN:$1,b3.$DOMAIN:$1"; }
 # ask_cluster ADDRESSES ARGUMENT...
 ask_cluster() { millrace --command-config "$CLIENT_CONFIG" -b "$@" -o json 2>/dev/null || true; }
+# cluster_refusal ARGUMENT...: runs the command on any node, and prints why it has failed; nothing if it has succeeded.
+cluster_refusal() {
+  local output
+  output=$(millrace --command-config "$CLIENT_CONFIG" "$@" -o json 2>/dev/null) && return
+  jq -r '.errors[0].message // "the cluster does not respond"' <<<"${output:-null}"
+}
 
 # A new cluster requires three empty volumes: two empty ones would form a majority against a third that has the data of
 # an earlier stack.
@@ -30,7 +36,7 @@ wait_until_formed_or_all_empty() {
 
 choose_cluster_id() {
   local of_stack
-  of_stack=$(id_of_hex "${STACK_ID##*/}")
+  of_stack=$(id_of_hex "$UUID")
   if [ ! -f "$DATA/meta.properties" ]; then
     wait_until_formed_or_all_empty
     CLUSTER_ID=${FORMED_ID:-$of_stack}
@@ -81,58 +87,6 @@ prepare_empty_start() {
   fi
 }
 
-# Prints nothing with a template of 0.3.0 or older. The prefix is the same in all stacks, so that a new stack finds the
-# backups of a lost one; the role in stack.yaml names it, too.
-bucket_settings() {
-  [ -n "${BUCKET:-}" ] || return 0
-  echo remote.log.storage.system.enable=true
-  echo "millrace.s3.url=s3://$BUCKET/millrace"
-  echo "millrace.s3.region=$AWS_DEFAULT_REGION"
-}
-
-write_settings() {
-  local zone_id capacity journal client_racks votes=false
-  zone_id=$(instance_fact placement/availability-zone-id)
-  capacity=$(capacity_settings)
-  journal=$(journal_setting)
-  client_racks=$(client_racks_setting)
-  [ "$NODE" -gt 3 ] || votes=true
-  cat >"$CONFIG.new" <<END
-# Written by $SELF at each boot. What millrace config set changes goes before this file.
-node.id=$NODE
-broker.rack=$zone_id
-log.dirs=$DATA
-default.replication.factor=3
-min.insync.replicas=2
-replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector
-millrace.http.listener=$ADDRESS:9644
-millrace.mirror.sources.dir=$MOUNT/mirrors
-$capacity
-$journal
-$client_racks
-$(bucket_settings)
-
-listeners=CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
-advertised.listeners=CLIENTS://$NAME:9092,CONTROLLER://$NAME:9093,NODES://$NAME:9094
-listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:SSL,NODES:SSL
-controller.listener.names=CONTROLLER
-controller.quorum.bootstrap.servers=$(first_nodes 9093)
-controller.quorum.auto.join.enable=$votes
-millrace.peer.tls.certificate.file=$TLS/node.pem
-millrace.peer.tls.key.file=$TLS/node.pem
-millrace.peer.tls.ca.file=$TLS/ca.crt
-
-ssl.keystore.location=$TLS/node.pem
-$(sasl_settings)
-listener.name.nodes.ssl.client.auth=required
-listener.name.nodes.ssl.truststore.location=$TLS/ca.crt
-ssl.principal.mapping.rules=RULE:^CN=millrace node [0-9]+\$/millrace-node/
-authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
-super.users=User:admin;User:millrace-node
-END
-  mv "$CONFIG.new" "$CONFIG" # the node may be starting
-}
-
 format_storage() {
   local error
   error=$(runuser -u millrace -- millrace storage format --cluster-id="$CLUSTER_ID" -c "$CONFIG" "$@" 2>&1 >/dev/null) || refuse "${error#millrace: }"
@@ -150,7 +104,6 @@ format_if_new() {
     if [ -z "$FORMED_ID" ]; then
       format_as_first_voter
     else
-      touch "$COPYING"
       format_storage --no-initial-controllers
     fi
   fi
@@ -160,7 +113,8 @@ format_if_new() {
 start_node() {
   local error
   # Refuses, among other things, a program that is older than the data.
-  error=$(runuser -u millrace -- millraced --config "$CONFIG" --check 2>&1) || refuse "${error#millraced: }"
+  error=$(config_refusal "$CONFIG")
+  [ -z "$error" ] || refuse "$error"
   systemctl --quiet unmask millrace.service
   systemctl --quiet disable millrace.service # the node has to wait for its volume at the next boot too
   systemctl start --no-block millrace.service

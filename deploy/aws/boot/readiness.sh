@@ -1,4 +1,5 @@
-# Part of aws-node: when the node signals success. That signal lets CloudFormation launch or replace the next node.
+# Part of aws-node: when the node signals success. That signal lets CloudFormation launch the next node, or with
+# a template of 0.4.0 replace it.
 # shellcheck shell=bash
 
 # Records on this instance that nodes 1 to 3 of the stack have never served together. A stack of an older release has
@@ -34,7 +35,7 @@ why_not_serving() {
   elif [ "$(ask_cluster "$NAME:9094" quorum describe | jq '[.items[].voters[]] | length >= 3')" != true ]; then
     echo "the quorum has no leader, or fewer than three voters"
   # The cluster counts a full disk only once a write has failed.
-  elif [ "$(df --output=pcent "$MOUNT" | tr -dc 0-9)" -ge 99 ]; then
+  elif [ "$(used_percent)" -ge 99 ]; then
     echo "volume $VOLUME is full"
   fi
 }
@@ -43,35 +44,6 @@ why_not_healthy() {
   local answer
   answer=$(ask_cluster "$NAME:9094" cluster health)
   jq -r 'select(.items[0].healthy != true) | .items[0].reasons[0].message // .errors[0].message // "no answer"' <<<"${answer:-null}"
-}
-
-# Succeeds when every later node runs the newest version of its launch template. CloudFormation updates all launch
-# templates before it replaces the first node, so it will replace no further one. Fails when AWS does not say.
-no_later_node_is_replaced() {
-  local instances later ids templates
-  instances=$(aws ec2 describe-instances --output json \
-    --filters "Name=tag:millrace:cluster,Values=$STACK" Name=instance-state-name,Values=pending,running 2>/dev/null) || return
-  later=$(jq -ce --argjson node "$NODE" '[.Reservations[].Instances[].Tags | from_entries | select((."millrace:node" | tonumber) > $node)
-    | {id: ."aws:ec2launchtemplate:id", version: ."aws:ec2launchtemplate:version"}]' <<<"${instances:-null}") || return
-  mapfile -t ids < <(jq -r '.[].id' <<<"$later")
-  [ "${#ids[@]}" -gt 0 ] || return 0
-  templates=$(aws ec2 describe-launch-templates --output json --launch-template-ids "${ids[@]}" 2>/dev/null) || return
-  jq -e --argjson later "$later" '$later - [.LaunchTemplates[] | {id: .LaunchTemplateId, version: (.LatestVersionNumber | tostring)}] == []' \
-    <<<"${templates:-null}" >/dev/null
-}
-
-# While nodes 1 to 3 serve and the cluster is not healthy: signals success where waiting for health cannot work.
-signal_before_health() {
-  if [ -e "$STATE/signalled-SUCCESS" ]; then
-    return 0
-  # The other nodes of a restored cluster are launched only after this signal.
-  elif [ -e "$STATE/cluster-is-restored" ]; then
-    send_signal SUCCESS
-  # Copying a lost volume can take days, and an update waits an hour. But no other node may go down meanwhile.
-  elif [ -e "$COPYING" ] && no_later_node_is_replaced; then
-    send_signal SUCCESS
-    say "node $NODE serves on its new volume and copies its records; millrace cluster health shows when that is done"
-  fi
 }
 
 wait_for_health() {
@@ -83,10 +55,8 @@ wait_for_health() {
       SERVING_NOTED=yes
       missing=$(why_not_healthy)
       [ -n "$missing" ] || return 0
-      signal_before_health
-      if [ -e "$COPYING" ] && [ ! -e "$STATE/signalled-SUCCESS" ]; then
-        missing="node $NODE copies to a new volume, and this update replaces further nodes, or the role lacks ec2:DescribeInstances to tell; $missing"
-      fi
+      # The other nodes of a restored cluster are launched only after this signal.
+      [ ! -e "$STATE/cluster-is-restored" ] || send_signal SUCCESS
     fi
     # After the signal no update waits for this instance any more.
     if [ "$SECONDS" -ge "$SIGNAL_SECONDS" ] && [ ! -e "$STATE/signalled-SUCCESS" ]; then

@@ -89,6 +89,22 @@ grow_file_system() {
   output=$(resize2fs "$DEVICE" 2>&1) || say "the file system does not grow with volume $VOLUME: $output"
 }
 
+# EBS allows four modifications a day, so each adds a half.
+grow_full_volume() {
+  local limit size
+  limit=$(wish volume_gib_max)
+  [ "${limit:-0}" -gt 0 ] && [ "$CONDITION" != boots ] && [ "$(used_percent)" -ge 75 ] || return 0
+  grow_file_system
+  read_volume
+  size=$(volume_fact .Size)
+  # The file system may not have the space of the last modification yet.
+  (($(used_percent) >= 75 && size < limit && $(df --block-size=1 --output=size "$MOUNT" | tail -n 1) > (size << 30) * 9 / 10)) || return 0
+  size=$((size * 3 / 2 + 1 < limit ? size * 3 / 2 + 1 : limit))
+  [ -z "$(try_aws 'IncorrectModificationState|VolumeModificationRateExceeded' ec2 modify-volume --volume-id "$VOLUME" --size "$size" --output json)" ] ||
+    say "volume $VOLUME is three quarters full, and grows to $size GiB"
+}
+used_percent() { df --output=pcent "$MOUNT" | tr -dc 0-9; }
+
 on_disk() { sed -n "s/^$1=//p" "$DATA/meta.properties"; }
 
 check_volume_content() {

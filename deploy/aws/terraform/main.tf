@@ -1,5 +1,5 @@
 # The CloudFormation stack of millrace aws template as a Terraform or OpenTofu module: docs/operations/aws.md.
-# CloudFormation stays in charge, because it replaces the nodes one by one and waits for each.
+# An update returns when CloudFormation is done; millrace aws status --wait follows the nodes.
 
 terraform {
   required_providers {
@@ -28,7 +28,7 @@ resource "aws_cloudformation_stack" "millrace" {
   parameters    = var.parameters
   capabilities  = ["CAPABILITY_IAM"]
 
-  # The creation and an update may wait an hour for each node.
+  # The creation may wait an hour for each node, and so may an update with a template of 0.4.0.
   timeouts {
     create = "3h"
     update = "12h"

@@ -16,7 +16,7 @@ cpu: 2
 # The memory request and limit, in Mi or Gi. It includes the page cache.
 memory: 4Gi
 
-# Fixed after the installation.
+# The manual has the steps for a larger size. The class is fixed after the installation.
 storage:
   size: 100Gi
   # Empty: the default class. It needs volumeBindingMode: WaitForFirstConsumer.
@@ -36,6 +36,7 @@ clients:
 
 tls:
   # A Secret with the tls.crt and tls.key of a CA for this cluster alone, and optionally further CAs in trusted.crt.
+  # That of a Certificate of cert-manager with isCA works too.
   # Empty: the chart makes one.
   caSecret: ""
   # The lifetime of the nodes' certificates. They are renewed after a third of it.
@@ -88,6 +89,7 @@ podAnnotations: {}
 podLabels: {}
 nodeSelector: {}
 tolerations: []
+affinity: {}
 priorityClassName: ""
 # For the node's container, such as the files of mirrors.
 extraEnv: []

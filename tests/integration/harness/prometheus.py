@@ -4,6 +4,7 @@ import json
 import os
 import pathlib
 import re
+import signal
 import subprocess
 import tempfile
 import urllib.parse
@@ -34,18 +35,25 @@ def faster(text, speed, least):
 
 
 class Prometheus:
-    def __init__(self, test, nodes, speed=SPEED, least_seconds=3):
+    def __init__(self, test, nodes, speed=SPEED, least_seconds=3, flags=()):
         self.speed = speed
         directory = pathlib.Path(test.enterContext(tempfile.TemporaryDirectory(prefix="millrace-prometheus-")))
-        config = printed("scrape-config", "--cluster", "test", *(node.http for node in nodes))
-        (directory / "prometheus.yml").write_text(config if speed == 1 else config.replace("15s", "1s"))
+        self.config, self.flags, self.process = directory / "prometheus.yml", flags, None
+        self.discover(nodes)
         (directory / "millrace-rules.yml").write_text(printed("rules") if speed == 1 else faster(printed("rules"), speed, least_seconds))
         self.address = f"127.0.0.1:{harness.free_ports(1)[0]}"
-        process = subprocess.Popen(["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/data",
+        process = self.process = subprocess.Popen(["prometheus", f"--config.file={directory}/prometheus.yml", f"--storage.tsdb.path={directory}/data",
                                     f"--web.listen-address={self.address}", "--log.level=error"], stdin=subprocess.DEVNULL)
         test.addCleanup(process.wait)
         test.addCleanup(process.kill)
-        harness.wait_until(lambda: self._pages_up() == 3 * len(nodes), "Prometheus to scrape every page", 90)
+        harness.wait_until(lambda: self._pages_up() == (2 if "--lean" in flags else 3) * len(nodes), "Prometheus to scrape every page", 90)
+
+    def discover(self, nodes):
+        """Makes these nodes the targets, as service discovery would."""
+        config = printed("scrape-config", "--cluster", "test", *self.flags, *(node.http for node in nodes)).replace('["localhost:9644"]', "[]")
+        self.config.write_text(config if self.speed == 1 else config.replace("15s", "1s"))
+        if self.process:
+            self.process.send_signal(signal.SIGHUP)
 
     def _pages_up(self):
         try:

@@ -18,7 +18,7 @@ millrace_unity(sim_cluster)
 millrace_add_test(sim_cluster TIMEOUT 1200 SECONDS 45 LABELS sim COMMAND sim_cluster --from 51 --seeds 250 --every-kind)
 millrace_add_test(sim_cluster_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_cluster --from 301 --seeds 700)
 millrace_add_test(sim_cluster_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --from 1 --seeds 50)
-foreach(scenario mirror share conditions zones tier)
+foreach(scenario mirror share conditions zones tier maintenance)
   millrace_add_test(sim_${scenario}_quick TIMEOUT 1200 LABELS quick COMMAND sim_cluster --${scenario} --from 1 --seeds 5)
 endforeach()
 millrace_add_test(sim_mirror TIMEOUT 1200 SECONDS 25 LABELS sim COMMAND sim_cluster --mirror --from 6 --seeds 75)
@@ -38,6 +38,8 @@ millrace_add_test(sim_tier TIMEOUT 1200 SECONDS 20 LABELS sim COMMAND sim_cluste
 millrace_add_test(sim_tier_snapshots TIMEOUT 1200 SECONDS 2 LABELS sim COMMAND sim_cluster --tier --from 3234 --seeds 1)
 millrace_add_test(sim_tier_all TIMEOUT 1200 SECONDS 15 LABELS sim COMMAND sim_cluster --tier --all --from 1 --seeds 8)
 millrace_add_test(sim_tier_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --tier --from 51 --seeds 1000)
+millrace_add_test(sim_maintenance TIMEOUT 1200 SECONDS 10 LABELS sim COMMAND sim_cluster --maintenance --from 6 --seeds 35)
+millrace_add_test(sim_maintenance_long TIMEOUT 3600 LABELS soak exhaustive COMMAND sim_cluster --maintenance --from 41 --seeds 700)
 millrace_add_test(sim_cluster_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_cluster --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
@@ -62,3 +64,4 @@ millrace_add_test(sim_share_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim
 millrace_add_test(sim_conditions_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --conditions --mutants)
 millrace_add_test(sim_zones_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --zones --mutants)
 millrace_add_test(sim_tier_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --tier --mutants)
+millrace_add_test(sim_maintenance_mutants TIMEOUT 3600 LABELS soak mutants COMMAND sim_cluster_planted --maintenance --mutants)

@@ -5,6 +5,7 @@
 
 #include "tests/sim/cluster/conditions/condition_scenario.h"
 #include "tests/sim/cluster/groups/group_scenario.h"
+#include "tests/sim/cluster/maintenance/maintenance_scenario.h"
 #include "tests/sim/cluster/mirror/mirror_scenario.h"
 #include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/cluster/scrub/scrub_scenario.h"
@@ -51,6 +52,7 @@ std::vector<ScenarioRow> scenarios_of(const ClusterPlan& plan) {
       {plan.scenarios.zones, make_scenario<ZoneScenario>},
       {plan.scenarios.tier, make_scenario<TierScenario>},
       {plan.scenarios.tier, make_scenario<BackupScenario>, BackupScenario::topic},
+      {plan.scenarios.maintenance, make_scenario<MaintenanceScenario>},
   };
   std::erase_if(rows, [](const ScenarioRow& row) { return !row.is_selected; });
   return rows;

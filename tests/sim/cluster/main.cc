@@ -41,6 +41,7 @@ constexpr auto kScenarioOptions = std::to_array<ScenarioOption>({
     {"--zones", &ScenarioFlags::zones, "six brokers in three zones, with cuts and spikes"},
     {"--compression", &ScenarioFlags::compression, "all topics have a compression.type"},
     {"--tier", &ScenarioFlags::tier, "topics have tiered storage, in a bucket with faults"},
+    {"--maintenance", &ScenarioFlags::maintenance, "the brokers take turns to restart"},
 });
 
 std::string replay_command(std::uint64_t seed) {

@@ -105,6 +105,10 @@ std::vector<Mutant> mutants_of(ScenarioFlags scenarios) {
     for (const auto& [bug, name] : controller::kBackupBugs)
       mutants.push_back({.name = name, .controller = bug});
   }
+  if (scenarios.maintenance) {
+    for (const auto& [bug, name] : controller::kMaintenanceBugs)
+      mutants.push_back({.name = name, .controller = bug});
+  }
   return mutants.empty() ? all_mutants() : mutants;
 }
 

@@ -46,6 +46,7 @@
 #include "proto/kafka/messages/list_partition_reassignments.h"
 #include "proto/kafka/messages/list_transactions.h"
 #include "proto/kafka/messages/manage_backups.h"
+#include "proto/kafka/messages/manage_maintenance.h"
 #include "proto/kafka/messages/metadata.h"
 #include "proto/kafka/messages/offset_commit.h"
 #include "proto/kafka/messages/offset_delete.h"
@@ -757,6 +758,9 @@ const std::map<ApiKey, Case> kCases{
     {ApiKey::kDescribeNodeHealth,
      {about_cluster(kDescribe), deny_altering_the_cluster<kafka::DescribeNodeHealthRequest,
                                                           kafka::DescribeNodeHealthResponse>}},
+    {ApiKey::kManageMaintenance,
+     {about_cluster(kDescribe), deny_altering_the_cluster<kafka::ManageMaintenanceRequest,
+                                                          kafka::ManageMaintenanceResponse>}},
 };
 
 /// Whatever a request could change.

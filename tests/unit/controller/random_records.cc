@@ -173,7 +173,12 @@ MetadataTransaction change_topic(Random& random, const Topic& topic) {
 }  // namespace
 
 MetadataRecord random_record(Random& random) {
-  switch (random.below(21)) {
+  switch (random.below(22)) {
+    case 21:
+      if (random.chance(1, 4)) return MaintenanceRecord();
+      return MaintenanceRecord{MaintenanceTurn{NodeId(number(random)), Offset(number(random)),
+                                               TimestampMs(number(random)), text(random),
+                                               random.chance(1, 2)}};
     case 20:
       return random_backup_records(random).at(random.below(4));
     case 19:

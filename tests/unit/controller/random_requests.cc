@@ -266,6 +266,10 @@ Request random_request(Random& random) {
                                          coin(random),
                                          coin(random),
                                          coin(random)}});
+  all.emplace_back(Command{AlterMaintenance{
+      static_cast<AlterMaintenance::Action>(random.below(2)),
+      {node(random), Offset(position(random)), TimestampMs(7), "reason", coin(random)},
+      coin(random)}});
   all.emplace_back(Command{CommitTiers{node(random), Uuid::random(random), many(random, commit)}});
   for (auto& each : one_request_of_each_mirror_kind(random)) all.push_back(std::move(each));
   for (auto& each : one_request_of_each_new_kind(random)) all.push_back(std::move(each));

@@ -169,6 +169,9 @@ std::vector<std::pair<std::string, MetadataTransaction>> version_6() {
       {"deletion_backup",
        {BackupRecord{
            Backup{.number = Offset(6), .name = "a.deletion", .deleted_topics = {"orders"}}}}},
+      {"maintenance_ended", {MaintenanceRecord()}},
+      {"maintenance",
+       {MaintenanceRecord{MaintenanceTurn{NodeId(2), Offset(7), TimestampMs(9), "kernel", true}}}},
   };
 }
 

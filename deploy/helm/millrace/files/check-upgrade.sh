@@ -22,7 +22,9 @@ cat /ca/tls.crt >/tmp/ca.crt
 cat /ca/tls.key >/tmp/ca.key
 # No cluster has this id, so the certificate is of no use between nodes.
 millrace tls issue --dir /tmp --node 0 --cluster-id "upgrade check" --days 1 --host localhost &>/tmp/log || refuse "$(</tmp/log)"
-[ ! -e /ca/trusted.crt ] || { echo && cat /ca/trusted.crt; } >>/tmp/ca.crt
+for file in /ca/trusted.crt /ca/ca.crt; do # the second is the root of an intermediate CA
+  [ ! -e "$file" ] || { echo && cat "$file"; } >>/tmp/ca.crt
+done
 
 running_id=$(query cluster info | jq --raw-output '.[0].cluster_id')
 [ "$running_id" = "$CLUSTER_ID" ] || refuse "clusterId is $CLUSTER_ID, but the volumes belong to cluster $running_id; set it back"

@@ -33,3 +33,11 @@
     {{- end }}
   {{- end }}
 {{- end }}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
+  {{- $wanted := $.Values.storage.size }}
+  {{- /* Kubernetes writes 1024Gi as 1Ti. */}}
+  {{- if ne (mul (regexFind "[0-9]+" $size) (ternary 1024 1 (hasSuffix "Ti" $size))) (mul (regexFind "[0-9]+" $wanted) (ternary 1024 1 (hasSuffix "Ti" $wanted))) }}
+    {{- fail (printf "storage.size is %s in the running StatefulSet, which cannot change it; see 'Enlarge the volumes' in docs/operations/kubernetes.md" $size) }}
+  {{- end }}
+{{- end }}

@@ -21,6 +21,10 @@ spec:
         - {targetLabel: cluster, replacement: {{ $cluster }}}
         - {targetLabel: kafka_cluster, replacement: {{ $cluster }}}
         - {targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
+        - {targetLabel: container, replacement: kafka}
+        - {targetLabel: strimzi_io_cluster, replacement: {{ quote $.Release.Name }}}
+        - {targetLabel: strimzi_io_name, replacement: {{ $.Release.Name }}-kafka}
+        - {targetLabel: kubernetes_pod_name, sourceLabels: [__meta_kubernetes_pod_name]}
       {{- if not . }}
       metricRelabelings:
         - sourceLabels: [__name__, topic]

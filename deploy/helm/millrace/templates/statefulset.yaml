@@ -30,6 +30,9 @@ spec:
       {{- include "millrace.pod" . | nindent 6 }}
       serviceAccountName: {{ quote $name }}
       priorityClassName: {{ quote .Values.priorityClassName }}
+      {{- with .Values.affinity }}
+      affinity: {{ toJson . }}
+      {{- end }}
       terminationGracePeriodSeconds: {{ add .Values.rollout.stopDelaySeconds 120 }}
       topologySpreadConstraints:
         # No two voters share a zone.
@@ -70,6 +73,7 @@ spec:
           env:
             {{- include "millrace.identityEnv" . | nindent 12 }}
             - {name: DAYS, value: {{ quote .Values.tls.days }}}
+            - {name: LINK, value: /data/ca-link.crt}
             - name: HOSTS
               value: {{ $host }} {{ $name }} {{ trimSuffix ".svc" $service }} {{ $service }} {{ $service }}.{{ .Values.clusterDomain }} localhost {{ $externalHost }}
           startupProbe: {exec: {command: [test, -e, /identity/node.pem]}, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 120}
@@ -77,6 +81,7 @@ spec:
             - {name: scripts, mountPath: /scripts, readOnly: true}
             - {name: ca, mountPath: /ca, readOnly: true}
             - {name: ca-tmp, mountPath: /tmp}
+            - {name: data, mountPath: /data}
             - {name: identity, mountPath: /identity}
       containers:
         - name: node

@@ -121,7 +121,7 @@ TEST_CASE("unscheduled backups are limited, and stop neither scheduled ones nor 
   for (std::size_t i = 0; i <= kUnscheduledBackupsMax; ++i)
     REQUIRE(cluster.run(AlterBackups{.backup = {.ticket = i + 100}}).error.has_value() ==
             (i == kUnscheduledBackupsMax));
-  REQUIRE_FALSE(cluster.run(AlterBackups{.backup = {.ticket = 1}, .topics = {TopicId()}}).error);
+  REQUIRE_FALSE(cluster.run(AlterBackups{.backup = {.ticket = 99}, .topics = {TopicId()}}).error);
   back_up(cluster, 0);
 }
 

@@ -82,7 +82,8 @@ TEST_CASE("the table has what Kafka 4.3 offers and our own, in the order of the 
                                      {10'003, "DescribeClientUsage", 0, 0, 0},
                                      {10'004, "DescribeZoneTraffic", 0, 0, 0},
                                      {10'005, "ManageBackups", 0, 0, 0},
-                                     {10'006, "DescribeNodeHealth", 0, 0, 0}};
+                                     {10'006, "DescribeNodeHealth", 0, 0, 0},
+                                     {10'007, "ManageMaintenance", 0, 0, 0}};
   REQUIRE(all_apis().size() == expected.size());
   for (std::size_t i = 0; i < expected.size(); ++i) {
     const ApiInfo& api = all_apis()[i];
