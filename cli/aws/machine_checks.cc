@@ -26,8 +26,10 @@ Answer<void> check_zones_offer(const AwsCli& aws, const std::string& type,
 
 Answer<void> check_image_fits(const AwsCli& aws, const std::string& image,
                               const std::string& type) {
-  CLI_LET(response, aws.call({"ec2", "describe-images", "--image-ids", image}));
-  const std::vector<Json> images = list_in(response, "Images");
+  const auto response = aws.call({"ec2", "describe-images", "--image-ids", image});
+  if (!response && !response.error().code.starts_with("InvalidAMIID"))
+    return problem(response.error());
+  const std::vector<Json> images = list_in(response.value_or(Json()), "Images");
   if (images.empty())
     return problem(usage_problem("ImageId", fmt::format("the image {} does not exist", image),
                                  "--image latest chooses the newest Debian 13"));
@@ -41,7 +43,8 @@ Answer<void> check_image_fits(const AwsCli& aws, const std::string& image,
 }  // namespace
 
 Answer<void> check_machines(const AwsCli& aws, StackParameters parameters,
-                            const std::vector<StackNode>& nodes) {
+                            const std::vector<StackNode>& nodes,
+                            const std::string& previous_package) {
   std::map<std::string, std::set<std::string>> zones_by_type;
   std::set<std::pair<std::string, std::string>> images_with_types;
   for (const StackNode& node : nodes) {
@@ -51,6 +54,15 @@ Answer<void> check_machines(const AwsCli& aws, StackParameters parameters,
       if (own[name].empty()) own[name] = parameters[name];
     }
     CLI_TRY(check_package_fits(own["PackageUrl"], own));
+    // The name of a package need not tell its processor.
+    if (const std::string type = text_in(node.report, "instance_type");
+        !type.empty() && own["PackageUrl"] == previous_package &&
+        processor_of(type) != processor_of(own["InstanceType"]))
+      return problem(usage_problem(
+          "InstanceType",
+          fmt::format("node {} runs the package on {}, so it is not for the processor of {}",
+                      node.id, type, own["InstanceType"]),
+          "give another one with --package"));
     zones_by_type[own["InstanceType"]].insert(node.zone);
     if (!own["ImageId"].empty()) images_with_types.emplace(own["ImageId"], own["InstanceType"]);
   }

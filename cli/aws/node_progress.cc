@@ -66,7 +66,7 @@ Shape NodeProgress::shape() {
                       {"IMAGE", "image_date"},
                       {"CERTIFICATE", "certificate_expires"},
                       {"STATE", "state"},
-                      {"EVENT", "scheduled_event", true},
+                      {"EVENT", "scheduled_event"},
                       {"DEFERRED", "deferred"},
                       {"ACTIVITY", "activity"}},
           .name = "node_id"};

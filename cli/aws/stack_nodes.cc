@@ -17,6 +17,8 @@ using State = StackNode::State;
 
 /// The first attempts may fail while Debian's own updates hold a lock.
 constexpr std::ptrdiff_t kFailedInstallationsMax = 5;
+/// A node repeats its report each hour.
+constexpr std::chrono::hours kReportAgeMax{2};
 
 using ParameterValues = std::map<std::string, std::string>;
 
@@ -35,16 +37,21 @@ struct NodeParameters {
   ParameterValues reports;
 };
 
-Answer<NodeParameters> read_node_parameters(const AwsCli& aws, const StackDescription& stack) {
-  if (!stack.takes_turns()) return NodeParameters();
+/// Returns a field of the parameter "wanted", or an empty string if that does not exist yet.
+Answer<std::string> wanted_field(const AwsCli& aws, const StackDescription& stack,
+                                 const char* name) {
   CLI_LET(wanted,
           aws.find({"ssm", "get-parameter", "--name", "/millrace/" + stack.name + "/wanted"},
                    "ParameterNotFound"));
+  return text_in(wanted.value_or(Json::object()).value("Parameter", Json()), name);
+}
+
+Answer<NodeParameters> read_node_parameters(const AwsCli& aws, const StackDescription& stack) {
+  if (!stack.takes_turns()) return NodeParameters();
+  CLI_LET(version, wanted_field(aws, stack, "Version"));
   CLI_LET(restarts, parameters_below(aws, stack.parameter_path("restart")));
   CLI_LET(reports, parameters_below(aws, stack.parameter_path("status")));
-  return NodeParameters{
-      text_in(wanted.value_or(Json::object()).value("Parameter", Json()), "Version"),
-      std::move(restarts), std::move(reports)};
+  return NodeParameters{std::move(version), std::move(restarts), std::move(reports)};
 }
 
 std::string launch_version_in(const Json& group_or_instance) {
@@ -94,6 +101,10 @@ void judge_by_console_log(const AwsCli& aws, StackNode& node) {
 
 void judge_by_report(const Json& group, const NodeParameters& parameters, StackNode& node) {
   const Json& report = node.report;
+  if (const Json time = report.value("time", Json());
+      time.is_number() && wall_now().value() / 1e3 - time.get<double>() >
+                              std::chrono::duration<double>(kReportAgeMax).count())
+    return set_state(node, State::kFailed, "has not reported for two hours; its instance may hang");
   const auto restart = parameters.restarts.find(std::to_string(node.id));
   if (text_in(report, "launch_version") != launch_version_in(group) ||
       text_in(report, "wanted_version") != parameters.wanted_version ||
@@ -152,6 +163,13 @@ Answer<std::vector<StackNode>> read_stack_nodes(const AwsCli& aws, const StackDe
   std::erase_if(nodes, [](const StackNode& node) { return node.id <= 0; });
   std::ranges::sort(nodes, {}, &StackNode::id);
   return nodes;
+}
+
+Answer<std::string> read_wanted_settings(const AwsCli& aws, const StackDescription& stack) {
+  CLI_LET(text, wanted_field(aws, stack, "Value"));
+  const std::size_t start = text.find("\n\n");
+  if (start == std::string::npos) return std::string();
+  return std::string(absl::StripAsciiWhitespace(text.substr(start)));
 }
 
 Answer<std::string> send_node_request(const AwsCli& aws, const std::string& name,

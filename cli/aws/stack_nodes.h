@@ -23,6 +23,9 @@ struct StackNode {
 /// By id. A node is done if it serves, is in sync, and has all of the stack's current state.
 Answer<std::vector<StackNode>> read_stack_nodes(const AwsCli& aws, const StackDescription& stack);
 
+/// The value of Settings that the stack has last handed to its nodes.
+Answer<std::string> read_wanted_settings(const AwsCli& aws, const StackDescription& stack);
+
 /// Stores a request for the nodes in the parameter `name`. Returns its token, which their reports
 /// repeat when it is done.
 Answer<std::string> send_node_request(const AwsCli& aws, const std::string& name,

@@ -45,6 +45,8 @@ Answer<void> check_stack_settings(const SettingMap& settings) {
       return problem(usage_problem(
           name, fmt::format("{} is set by the stack, because its nodes depend on it", name),
           "docs/operations/aws.md lists these settings"));
+    if (value.find("{{") != std::string::npos)
+      return problem(usage_problem(name, "Parameter Store accepts no value with {{"));
     if (const auto checked = Settings().set(name, value); !checked)
       return problem(usage_problem(name, checked.error().message));
   }

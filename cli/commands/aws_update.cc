@@ -1,3 +1,4 @@
+#include <absl/strings/numbers.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -27,6 +28,11 @@ struct StackUpdate {
   std::vector<std::string> changed_keys{};  // of those
 
   [[nodiscard]] int nodes_now() const { return nodes.empty() ? 0 : nodes.back().id; }
+  /// Without a rollback, so the stack shows values that its nodes may not have.
+  [[nodiscard]] bool has_failed() const { return stack.status == "UPDATE_FAILED"; }
+  [[nodiscard]] bool changes(const std::string& key) const {
+    return std::ranges::count(changed_keys, key) > 0;
+  }
   [[nodiscard]] bool shrinks() const { return node_count < nodes_now(); }
   [[nodiscard]] std::string removed_nodes() const {
     std::vector<int> ids;
@@ -57,12 +63,15 @@ Answer<void> check_can_update(const Invocation& invocation, const StackUpdate& u
   return {};
 }
 
-/// The stack keeps its template, unless its release or its number of nodes changes.
+/// The stack keeps its template, unless its release or its number of nodes changes. After a failed
+/// update, the stack may have a template that the guard has refused.
 Answer<std::vector<std::string>> choose_template(const Invocation& invocation,
                                                  StackUpdate& update) {
   std::vector<std::string> names;
   for (const auto& [name, value] : update.stack.parameters) names.push_back(name);
-  if (!invocation.has("--package") && update.node_count == update.nodes_now()) return names;
+  if (!invocation.has("--package") && update.node_count == update.nodes_now() &&
+      !update.has_failed())
+    return names;
   const VpcKind vpc =
       update.stack.parameters.contains("VpcCidr") ? VpcKind::kNew : VpcKind::kExisting;
   const auto known =
@@ -85,7 +94,13 @@ Answer<void> choose_parameters(const AwsCli& aws, const Invocation& invocation,
   std::erase_if(parameters, [&](const auto& each) {
     return each.first == kResetParameters || std::ranges::count(names, each.first) == 0;
   });
+  // The guard may have refused an update that omitted them.
+  if (update.has_failed() && update.stack.takes_turns() && parameters["Settings"].empty()) {
+    CLI_LET(settings, read_wanted_settings(aws, update.stack));
+    parameters["Settings"] = settings;
+  }
   std::set<std::string> named;
+  if (invocation.has("--unset-setting")) named.insert("Settings");
   for (const auto& [key, value] : invocation.pairs("--set")) {
     parameters[key] = value;
     named.insert(key);
@@ -106,6 +121,24 @@ Answer<void> choose_parameters(const AwsCli& aws, const Invocation& invocation,
   return {};
 }
 
+/// The template's guard refuses these too, but only in a real update.
+Answer<void> check_fixed_parameters(const StackUpdate& update) {
+  StackParameters before = update.stack.parameters;
+  StackParameters after = update.request.parameters;
+  for (const char* key : {"DomainName", "VpcCidr", "VpcId", "ZoneA", "ZoneB", "ZoneC"}) {
+    if (before[key] != after[key])
+      return problem(usage_problem(key, fmt::format("{} cannot change", key),
+                                   "create another stack, and mirror the cluster"));
+  }
+  int size_before = 0;
+  int size_after = 0;
+  if (absl::SimpleAtoi(before["VolumeGiB"], &size_before) &&
+      absl::SimpleAtoi(after["VolumeGiB"], &size_after) && size_after < size_before)
+    return problem(
+        usage_problem("VolumeGiB", fmt::format("volumes cannot shrink from {} GiB", size_before)));
+  return {};
+}
+
 Answer<StackUpdate> plan_update(const AwsCli& aws, Context& context) {
   const Invocation& invocation = context.invocation();
   CLI_LET(stack, named_stack(aws, invocation));
@@ -122,19 +155,38 @@ Answer<StackUpdate> plan_update(const AwsCli& aws, Context& context) {
   std::ostream& err = context.io().err;
   if (invocation.has("--package")) CLI_TRY(check_package(request));
   if (!request.uploads_package()) CLI_TRY(check_package_in_s3(aws, request.package, err));
-  if (std::ranges::count(update.changed_keys, "ExistingBucket") > 0 &&
-      !request.parameters.at("ExistingBucket").empty())
+  if (update.changes("ExistingBucket") && !request.parameters.at("ExistingBucket").empty())
     CLI_TRY(check_existing_bucket(aws, request, err));
   std::vector<StackNode> remaining = update.nodes;
   std::erase_if(remaining, [&](const StackNode& node) { return node.id > update.node_count; });
-  CLI_TRY(check_machines(aws, request.parameters, remaining));
+  // After a failed update, the nodes may not run the stack's package.
+  const bool is_settled = std::ranges::all_of(
+      update.nodes, [](const StackNode& node) { return node.state == StackNode::State::kDone; });
+  if (is_settled && !update.has_failed()) CLI_TRY(check_fixed_parameters(update));
+  CLI_TRY(check_machines(aws, request.parameters, remaining,
+                         is_settled ? stack.parameters["PackageUrl"] : ""));
   return update;
+}
+
+std::string_view effect_of(std::string_view key) {
+  for (const char* start : {"PackageUrl", "ImageId", "InstanceType", "Existing", "Role"}) {
+    if (key.starts_with(start)) return " (replaces instances)";
+  }
+  return key == "Settings" ? " (restarts nodes)" : "";
 }
 
 void print_changes(const StackUpdate& update, std::ostream& err) {
   StackParameters before = update.stack.parameters;
-  for (const std::string& key : update.changed_keys)
-    err << fmt::format("{}: '{}' -> '{}'\n", key, before[key], update.request.parameters.at(key));
+  StackParameters after = update.request.parameters;
+  for (const std::string& key : update.changed_keys) {
+    err << fmt::format("{}: '{}' -> '{}'{}\n", key, before[key], after[key],
+                       before[key] == after[key] ? "" : effect_of(key));
+    for (int id = 1; id <= update.node_count; ++id) {
+      if (const std::string own = key + std::to_string(id); !after[own].empty())
+        err << fmt::format("warning: node {} keeps '{}'; --set {}= clears that\n", id, after[own],
+                           own);
+    }
+  }
   if (update.node_count != update.nodes_now())
     err << fmt::format("nodes: {} -> {}{}\n", update.nodes_now(), update.node_count,
                        update.shrinks() ? ", after draining " + update.removed_nodes() : "");
@@ -148,12 +200,18 @@ std::string parameters_argument(const StackUpdate& update) {
   Json list = Json::array();
   for (const auto& [key, value] : update.request.parameters) {
     if (key == kResetParameters) continue;
-    list.push_back(std::ranges::count(update.changed_keys, key) > 0
-                       ? Json{{"ParameterKey", key}, {"ParameterValue", value}}
-                       : Json{{"ParameterKey", key}, {"UsePreviousValue", true}});
+    list.push_back(update.changes(key) ? Json{{"ParameterKey", key}, {"ParameterValue", value}}
+                                       : Json{{"ParameterKey", key}, {"UsePreviousValue", true}});
   }
+  // The list stays with the stack, where it would let `deploy` clear a volume or a bucket.
+  std::vector<std::string> resets = update.changed_keys;
+  std::erase_if(resets, [&](const std::string& key) {
+    return key.starts_with("Existing") && !update.request.parameters.at(key).empty();
+  });
+  if (update.changes(kResetParameters))
+    resets.push_back(update.request.parameters.at(kResetParameters));
   list.push_back({{"ParameterKey", kResetParameters},
-                  {"ParameterValue", fmt::format("{}", fmt::join(update.changed_keys, ","))}});
+                  {"ParameterValue", fmt::format("{}", fmt::join(resets, ","))}});
   return list.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
@@ -165,8 +223,9 @@ Answer<void> update_stack(const AwsCli& aws, const StackUpdate& update,
   words.insert(words.end(),
                {"--parameters", parameters_argument(update), "--capabilities", "CAPABILITY_IAM"});
   // CloudFormation requires it after a failure. A rollback to a template of 0.4.0 would replace all
-  // instances.
-  if (stack.status == "UPDATE_FAILED" || !stack.takes_turns())
+  // instances, and EBS may refuse to take back a change of a volume.
+  if (update.has_failed() || !stack.takes_turns() || update.changes("VolumeGiB") ||
+      update.changes("VolumeMiBps") || update.changes("VolumeIops"))
     words.emplace_back("--disable-rollback");
   StackProgress progress(aws, err);
   CLI_TRY(progress.skip_events(stack.id));
@@ -191,7 +250,9 @@ Answer<Outcome> run_update(Context& context) {
   print_changes(update, err);
   if (context.invocation().has("--dry-run")) {
     Outcome outcome{.items = NodeProgress::outcome_of(update.nodes).items};
-    outcome.notes.emplace_back("the checks have passed, and nothing was changed");
+    outcome.notes.emplace_back(
+        "the checks have passed, and nothing was changed; CloudFormation checks the format of each "
+        "value at the update");
     return outcome;
   }
   CLI_TRY(apply_termination_protection(aws, context.invocation(), update.stack.id));
@@ -203,7 +264,7 @@ Answer<Outcome> run_update(Context& context) {
     CLI_LET(drain, send_node_request(aws, resize, "drain " + update.removed_nodes()));
     CLI_TRY(progress.wait_for_resize(drain));
   }
-  CLI_TRY(update_stack(aws, update, sources.template_flag, err));
+  // Node 1 carries out the request when the stack is updated, even if this command is stopped.
   std::optional<std::string> token;
   if (update.node_count != update.nodes_now()) {
     CLI_LET(sent,
@@ -212,6 +273,7 @@ Answer<Outcome> run_update(Context& context) {
                                                : fmt::format("rebalance {}", update.node_count)));
     token = sent;
   }
+  CLI_TRY(update_stack(aws, update, sources.template_flag, err));
   if (context.invocation().has("--no-wait"))
     return Outcome{
         .notes = {"the nodes take their turns; millrace aws status --wait follows them"}};

@@ -33,8 +33,10 @@ Problem not_now(MaintenanceAction action, NodeId node, const std::string& why) {
             "--wait waits until it is in sync, and --force ends the turn anyway"};
   return {ExitCode::kFailed, kNotNow, to_string(node),
           fmt::format("node {} does not get the turn: {}", node.value(), why),
-          "--wait waits for it; --accept-downtime accepts topics with too few replicas, and "
-          "--force skips all checks but that for another holder"};
+          why.find("the turn") != std::string::npos
+              ? "--wait waits for the holder; millrace maintenance end --force ends a stuck turn"
+              : "--wait waits for it; --accept-downtime accepts topics with too few replicas, and "
+                "--force an unhealthy cluster"};
 }
 
 Answer<void> send_turn_request(Client& client, kafka::ManageMaintenanceRequest request) {
@@ -85,19 +87,24 @@ Answer<std::string> try_to_begin(Client& client, const Invocation& invocation, N
 
 Answer<std::string> try_to_end(Client& client, const Invocation& invocation, NodeId node) {
   const bool is_forced = invocation.has("--force");
-  if (invocation.has("--dry-run")) {
+  const bool is_dry_run = invocation.has("--dry-run");
+  CLI_LET(turn, describe_turn(client));
+  const bool is_holder = turn && turn->node_id == node;
+  // The controller learns of a killed or frozen holder only when its session expires. And a
+  // mistyped id must not look like the end of the turn.
+  if (is_dry_run || (turn && !(is_holder && is_forced))) {
     CLI_LET(cluster, read_cluster_with(client, node));
     const health::HealthReasons reasons = health::reasons_to_keep_turn(node, cluster);
-    if (is_forced || reasons.empty()) return "would end";
-    return problem(not_now(MaintenanceAction::kEnd, node, reasons.front().message));
+    if ((is_dry_run || is_holder) && !is_forced && !reasons.empty())
+      return problem(not_now(MaintenanceAction::kEnd, node, reasons.front().message));
   }
-  CLI_LET(turn, describe_turn(client));
+  if (is_dry_run) return "would end";
   // The controller decides even if this node shows no turn, because its metadata may be behind.
   CLI_TRY(send_turn_request(client, {.action = static_cast<std::int8_t>(MaintenanceAction::kEnd),
                                      .node_id = node,
                                      .grant = turn ? turn->grant : kNoOffset,
                                      .is_forced = is_forced}));
-  return turn && turn->node_id == node ? "ended" : "held no turn";
+  return is_holder ? "ended" : "held no turn";
 }
 
 bool may_succeed_later(const Problem& error) {
@@ -121,8 +128,13 @@ Answer<Outcome> change_turn(Context& context) {
     CLI_LET(client, once.client());
     const Answer<std::string> result = kAttempt(*client, invocation, node);
     if (result) return Outcome{.items = {{{"node_id", node.value()}, {"result", *result}}}};
-    if (!may_succeed_later(result.error()) || std::chrono::steady_clock::now() >= deadline)
+    if (!may_succeed_later(result.error()) || !invocation.has("--wait"))
       return problem(result.error());
+    if (std::chrono::steady_clock::now() >= deadline) {
+      Problem expired = result.error();
+      if (expired.code == kNotNow) expired.exit = ExitCode::kTimedOut;
+      return problem(std::move(expired));
+    }
     if (context.io().interactive && result.error().message != shown)
       context.io().err << "waiting: " << result.error().message << '\n' << std::flush;
     shown = result.error().message;
@@ -167,7 +179,8 @@ Command maintenance_begin_command() {
       .details =
           "The node gets the turn if no other one holds it, the other nodes are healthy and in "
           "sync, and every partition would accept writes without it. The holder may repeat the "
-          "command. It stops nothing itself, and needs millrace.version 6.",
+          "command, which replaces the reason. It stops nothing itself, and needs millrace.version "
+          "6.",
       .argument = {.name = "ID", .text = "the node to stop", .min = 1, .max = 1},
       .options = {turn_wait_option(),
                   {.names = "--reason", .value = "TEXT", .text = "cluster health shows it"},

@@ -57,9 +57,12 @@ Outcome can_stop(Context& context) {
         {ExitCode::kFailed, "CANNOT_STOP", to_string(*id),
          fmt::format("node {} cannot be stopped safely, for {} reason{}", to_string(*id),
                      reasons->size(), reasons->size() == 1 ? "" : "s"),
-         "start the nodes that millrace cluster health reports as missing; a topic with one "
-         "replica gets more with millrace topic alter --replication-factor, and millrace node "
-         "drain empties the node"});
+         reasons->front().kind == "maintenance"
+             ? "millrace maintenance begin --wait waits for the turn"
+             : "start the nodes that millrace cluster health reports as missing; a topic with one "
+               "replica gets more with millrace topic alter --replication-factor, and millrace "
+               "node "
+               "drain empties the node"});
   }
   return outcome;
 }

@@ -37,7 +37,7 @@ class Request:
 
     def read(self, kind: str, rest: str = "") -> dict:
         found = unless("ParameterNotFound", aws("ssm").get_parameter, Name=self.path(kind, rest))
-        return json.loads(found["Parameter"]["Value"]) if found else {}
+        return unless("Expecting|Extra data|Unterminated", json.loads, s=found["Parameter"]["Value"]) if found else {}
 
 
 def unless(errors: str, call: Callable[..., dict], **arguments: object) -> dict:
@@ -83,7 +83,7 @@ def access(request: Request) -> None:
     old, new = request.event.get("OldResourceProperties", {}), request.new
     for key in ("Port9092", "Port9644", "Vpcs"):
         before, after = (set(each.get(key, "").split(",")) - {""} for each in (old, new))
-        for item in before ^ after:
+        for item in [*(before - after), *(after - before)]:
             if key == "Vpcs":
                 region, _, vpc = item.rpartition(":")
                 call = aws("route53").associate_vpc_with_hosted_zone if item in after else aws("route53").disassociate_vpc_from_hosted_zone
@@ -160,7 +160,7 @@ def guard(request: Request) -> dict:
     old = DEFAULTS | record.get("values", {})
 
     def store(**changes: object) -> None:
-        aws("ssm").put_parameter(Name=request.path("accepted"), Type="String", Overwrite=True, Value=json.dumps(record | changes))
+        aws("ssm").put_parameter(Name=request.path("accepted"), Type="String", Overwrite=True, Tier="Intelligent-Tiering", Value=json.dumps(record | changes))
     # A creation that has failed may be corrected freely, and a rollback must never fail.
     if "Node3" in ids and "ROLLBACK" not in request.described()["StackStatus"]:
         if request.event["RequestType"] == "Create" or "values" not in record:
@@ -171,15 +171,17 @@ def guard(request: Request) -> dict:
         if resets := find_resets(request, old, new, record.get("refused", [])):
             store(refused=resets)
             raise ValueError(f"the update would reset {', '.join(f'{name}={old[name]}' for name in resets)}; give the value again, or name it in ResetParameters")
-        if int(new["VolumeGiB"]) < int(record.get("values", {}).get("VolumeGiB", 0)):
-            raise ValueError(f"volumes cannot shrink; give VolumeGiB={old['VolumeGiB']}")
+        # EBS may have refused the recorded size.
+        size_min = min([int(old.get("VolumeGiB", 0)), *(each["Size"] for each in volumes_of(ids))])
+        if int(new["VolumeGiB"]) < size_min:
+            raise ValueError(f"volumes cannot shrink; give VolumeGiB={size_min}")
         if removed := {int(name[4:]) for name in ids if re.fullmatch(r"Node\d+", name)} - set(range(count + 1)):
             check_drained(request, removed)
     # A volume may have grown by itself. Its size is read only when it is modified anyway, because EBS limits modifications.
     if any(new[name] != old.get(name) for name in VOLUME):
         record["sizes"] = {each["VolumeId"]: each["Size"] for each in volumes_of(ids)}
     # Without a rollback, CloudFormation sends the old properties again after a refusal, and keeps the new parameters.
-    store(values={name: value[:80] for name, value in new.items() if value},
+    store(values={name: value if name in FIXED or len(value) < 80 else value[:70] + "(truncated)" for name, value in new.items() if value},
           refused=[name for name in record.get("refused", []) if name in new and request.parameter(name) != new[name]])
     return {f"Size{node}": str(max(int(new["VolumeGiB"]), record.get("sizes", {}).get(ids.get(f"Volume{node}"), 0))) for node in range(1, count + 1)}
 
@@ -188,7 +190,9 @@ def guard(request: Request) -> dict:
 # older, it replaces one, which then replaces the others in turns.
 def rollout(request: Request) -> None:
     filters = [{"Name": "tag:millrace:cluster", "Values": [request.name]}, {"Name": "instance-state-name", "Values": ["running"]}]
-    serving, outdated, doomed, takes_turns = set(), [], [], False
+    outdated: list = []
+    doomed: list = []
+    serving, takes_turns = set(), False
     for each in [each for found in aws("ec2").describe_instances(Filters=filters)["Reservations"] for each in found["Instances"]]:
         tags, id = {tag["Key"]: tag["Value"] for tag in each["Tags"]}, each["InstanceId"]
         node, has_volume = int(tags.get("millrace:node", 0)), any(device["DeviceName"] == "/dev/sdf" for device in each["BlockDeviceMappings"])
@@ -198,10 +202,11 @@ def rollout(request: Request) -> None:
             if tags.get("aws:ec2launchtemplate:version") != request.new["Versions"][node - 1]:
                 # A rollback to the old template begins at node 1. Later, the youngest instance is the likeliest to be down.
                 (outdated if has_volume else doomed).append((-node if request.event["RequestType"] == "Create" else each["LaunchTime"], id))
+    terminate = aws("autoscaling").terminate_instance_in_auto_scaling_group
     if outdated and not takes_turns and not doomed and len(serving) == len(request.new["Versions"]) and request.described()["StackStatus"] == "UPDATE_IN_PROGRESS":
-        doomed = [max(outdated)]
+        terminate(InstanceId=max(outdated)[1], ShouldDecrementDesiredCapacity=False)
     for _, id in doomed:
-        aws("autoscaling").terminate_instance_in_auto_scaling_group(InstanceId=id, ShouldDecrementDesiredCapacity=False)
+        unless("ScalingActivityInProgress|not found", terminate, InstanceId=id, ShouldDecrementDesiredCapacity=False)
 
 
 def noderecords(request: Request) -> None:
@@ -215,11 +220,14 @@ def noderecords(request: Request) -> None:
 
 def handler(event: dict, context: object) -> None:
     request, kind = Request(event), event["ResourceType"][8:].lower()
-    data, status, reason = None, cfnresponse.SUCCESS, None
-    try:
-        if event["RequestType"] != "Delete" or kind == "noderecords":
-            data = globals()[kind](request)
-    except Exception as error:
-        # CloudFormation shows the reason.
-        status, reason = cfnresponse.FAILED, str(error)[:1000]
-    cfnresponse.send(event, context, status, data or {}, request.id or "none", reason=reason)
+    data, reason = None, None
+    # A policy that this very update has changed takes a while to be in force.
+    for _ in range(6 if event["RequestType"] != "Delete" or kind == "noderecords" else 0):
+        try:
+            data, reason = globals()[kind](request), None
+        except Exception as error:
+            reason = str(error)[:1000] or repr(error)  # CloudFormation shows it
+        if not re.search("AccessDenied|UnauthorizedOperation|ScalingActivityInProgress", reason or ""):
+            break
+        time.sleep(10)
+    cfnresponse.send(event, context, cfnresponse.FAILED if reason else cfnresponse.SUCCESS, data or {}, request.id or "none", reason=reason)

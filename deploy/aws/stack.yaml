@@ -47,8 +47,8 @@ Parameters:
     Type: String
     Default: ""
     MaxLength: 3800
-    AllowedPattern: '(?![\s\S]*(^|\s)((node|broker)\.id|broker\.rack|log\.dirs?|(advertised\.)?listeners|listener\.(security\.protocol\.map|name\.(nodes|controller)\.[^=\s]*)|controller\.(listener\.names|quorum\.(voters|bootstrap\.servers|auto\.join\.enable))|authorizer\.class\.name|ssl\.principal\.mapping\.rules|millrace\.(http\.listener|s3\.url|peer\.tls\.[^=\s]*))=)[\s\S]*'
-    ConstraintDescription: has a setting that belongs to the stack; see docs/operations/aws.md
+    AllowedPattern: '(?![\s\S]*\{\{)(?![\s\S]*(^|\s)((node|broker)\.id|broker\.rack|log\.dirs?|(advertised\.)?listeners|listener\.(security\.protocol\.map|name\.(nodes|controller)\.[^=\s]*)|controller\.(listener\.names|quorum\.(voters|bootstrap\.servers|auto\.join\.enable))|authorizer\.class\.name|ssl\.principal\.mapping\.rules|millrace\.(http\.listener|s3\.url|peer\.tls\.[^=\s]*))=)[\s\S]*'
+    ConstraintDescription: has two opening braces, or a setting that belongs to the stack; see docs/operations/aws.md
     Description: NAME=VALUE for the nodes' file, separated by blanks
   MaintenanceWindow:
     Type: String

@@ -66,11 +66,15 @@ class BootTest(unittest.TestCase):
         self.assertEqual(first.boot().wait_until_healthy().console(), "millrace: node 1 serves, and the cluster is healthy\n")
 
         self.account.millrace("user", "passwd", "admin", "--password-file", "-", stdin="changed")
-        successor = self.account.launch(1, image="useradd --system --user-group --uid 321 millrace", role_issuers="111122223333=https://127.0.0.1").boot()
+        successor = self.account.launch(1, image="useradd --system --user-group --uid 321 millrace", role_issuers="111122223333=https://127.0.0.1").boot(REPORT_SECONDS=0)
         harness.wait_until(lambda: f"waiting for {first.id}" in successor.console(), "the new instance to wait for the volume")
         with self.account.state() as state:
             self.assertEqual(state["names"][f"b1.{DOMAIN}"], first.address)
+        self.account.set(dns_status="PENDING")
         first.terminate()
+        harness.wait_until(lambda: "Route 53 has not yet spread" in successor.console(), "the new instance to wait for its name", 60)
+        self.assertFalse(successor.path("/run/millraced.pid").exists())
+        self.account.set(dns_status="INSYNC")
         self.assertNotIn("making a file system", successor.wait_until_healthy().console())
         self.assertEqual(self.account.millrace("consume", "orders", "--exit-at-end", password="changed").stdout, "a book\n")
         # The node is healthy although its issuer is unreachable, and warns.

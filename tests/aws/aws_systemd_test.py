@@ -126,7 +126,7 @@ class SystemdTest(unittest.TestCase):
         self.assertEqual([each["value"] for each in cloud.items("config", "show", "num.partitions")], ["7"])
         of_old_instance = [line for line in (cloud.directory / "cloudwatch").read_text().splitlines() if line.startswith(f"node-2/{second.id} ")]
         self.assertRegex("\n".join(of_old_instance), r"(?s)begins to replace.*msg=\"?stopped")
-        self.assertEqual([stack.instance(node).run("systemctl --failed --plain --no-legend 'millrace*'") for node in (1, 2, 3)], [""] * 3)
+        self.assertEqual([stack.instance(node).run("systemctl list-units --failed --plain --no-legend 'millrace*'") for node in (1, 2, 3)], [""] * 3)
         watch.finish()
 
 

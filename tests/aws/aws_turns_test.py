@@ -10,7 +10,7 @@ import urllib.request
 
 import packages
 import stack_template
-from account import DOMAIN, TIMER_SECONDS, Account
+from account import DOMAIN, Account
 from cloud import FOREIGN_IMAGE
 from cloudformation import fail_once_at
 from stack_template import harness
@@ -127,7 +127,8 @@ class TurnsTest(unittest.TestCase):
             fail = fail_once_at(resource)
 
             def fail_slowly(name, resource=resource, fail=fail):
-                time.sleep(3 * TIMER_SECONDS if name == resource else 0)  # the nodes see the new launch templates
+                if name == resource:
+                    harness.wait_until(lambda: "waits to replace" in str(self.account.read("parameters")), "a node to see its new launch template", 60, pause=0.5)
                 fail(name)
             self.stack.after_resource, self.stack.rolls_back_in_reverse = fail_slowly, reverse
             self.deploy(self.template, InstanceType="m7i.xlarge", check=False)
@@ -153,13 +154,17 @@ class TurnsTest(unittest.TestCase):
         self.create()
         self.on_node("maintenance begin 3 --reason 'by hand'")
         self.aws("restart", "--node 1 --no-wait")
-        self.wait_for_status("activity", lambda each: each[0] == "waits to restart for a request to restart: node 3 holds the turn")
+        self.wait_for_status("activity", lambda each: each[0] == "waits to restart for an operator: node 3 holds the turn")
         self.stack.instance(3).stop_node()
         self.on_node("maintenance end 3 --force")
-        self.wait_for_status("activity", lambda each: each[0].endswith("to go on anyway, run: millrace maintenance begin 1 --force"))
+        self.wait_for_status("activity", lambda each: each[0].endswith("stop this node regardless: millrace maintenance begin 1 --force"))
         self.assertEqual(self.watch.stopped_nodes(), [3])
         self.aws("restart", "--node 3")
         self.assertEqual(self.watch.stopped_nodes(), [3, 1])
+        self.on_node("maintenance begin 2")
+        self.aws("restart", "--node 2 --no-wait")
+        self.wait_for_status("activity", lambda each: (each[1] or "").endswith("an operator holds the turn for node 2"))
+        self.assertEqual(self.watch.stopped_nodes(), [])
         self.watch.finish()
 
     @harness.long_only

@@ -92,6 +92,13 @@ class GuardTest(StackCase):
         self.assertEqual((self.stack.status, self.instance_types()), ("UPDATE_FAILED", ["m7i.xlarge"] * 3))
         self.update("--set InstanceType=m7i.xlarge")
 
+    def test_the_command_uses_neither_settings_nor_a_template_that_were_refused(self):
+        self.stack = self.deploy(self.template, **REQUIRED, Settings="log.retention.hours=9000")
+        self.template = stack_template.printed(2)
+        self.update_as_terraform(REQUIRED, "--disable-rollback")
+        self.update("--setting num.partitions=3")
+        self.assertEqual((self.stack.parameters["Settings"], len(self.running())), ("log.retention.hours=9000 num.partitions=3", 3))
+
     def test_what_would_lose_data_or_lock_users_out_is_refused_also_by_deploy(self):
         self.stack = self.deploy(stack_template.printed(2), **REQUIRED, ExistingVolume2=self.cloud.create_volume(2))
         self.cloud.subnet_zones["subnet-D"] = "test-1d"
@@ -126,6 +133,14 @@ class GuardTest(StackCase):
         self.update("--set VolumeMiBps=200")
         self.assertEqual([(each["Size"], each["Throughput"]) for each in self.cloud.read("volumes").values()], [(500, 200), (751, 200), (500, 200)])
 
+    def test_a_size_that_ebs_has_refused_can_be_corrected(self):
+        self.stack = self.deploy(self.template, **REQUIRED)
+        self.stack.after_resource = fail_once_at("Guard")
+        self.update("--set VolumeGiB=100000", check=False)
+        self.assertEqual(self.stack.status, "UPDATE_FAILED")
+        self.update("--set VolumeGiB=600")
+        self.assertEqual({each["Size"] for each in self.cloud.read("volumes").values()}, {600})
+
     def test_other_networks_get_access_and_lose_it(self):
         self.stack = self.deploy(self.template, **REQUIRED, ClientCidrs="10.1.0.0/16,10.2.0.0/16", ClientVpcIds="vpc-2")
         self.update("--set ClientCidrs=10.2.0.0/16 --set MonitoringCidrs=10.1.0.0/16 --set ClientVpcIds=other-1:vpc-3")
@@ -157,7 +172,10 @@ class CommandTest(StackCase):
             self.update("")
 
     def test_mistakes_and_dry_runs_change_nothing(self):
-        for flags, code, sentence in (("--set InstanceType=m7i.2xlarge --nodes-per-az 2 --dry-run", 0, "InstanceType: 'm7i.xlarge' -> 'm7i.2xlarge'\nnodes: 3 -> 6"),
+        for flags, code, sentence in (("--set InstanceType=m7i.2xlarge --nodes-per-az 2 --dry-run", 0, "InstanceType: 'm7i.xlarge' -> 'm7i.2xlarge' (replaces instances)\nnodes: 3 -> 6"),
+                                      ("--set InstanceType=m7i.large --set InstanceType2=m7i.xlarge --dry-run", 0, "node 2 keeps 'm7i.xlarge'"),
+                                      ("--set VolumeGiB=400", 2, "cannot shrink from 500"), ("--set DomainName=a.test", 2, "DomainName cannot change"),
+                                      ("--setting 'millrace.s3.region={{a}}'", 2, "accepts no value with {{"),
                                       ("--set InstanceType=m7g.large", 2, "is not for the processor of m7g.large"),
                                       (f"--package {NEW_PACKAGE.replace('amd64', 'arm64')}", 2, "is not for the processor of m7i.xlarge"),
                                       ("--set InstanceType2=m7i.huge", 2, "test-1b does not offer the instance type 'm7i.huge'"),
@@ -172,6 +190,17 @@ class CommandTest(StackCase):
                 self.assertEqual((done.returncode, self.stack.status), (code, "CREATE_COMPLETE"), done.stderr)
                 self.assertIn(sentence, done.stderr)
         self.assertIn("there is no Millrace stack other", self.shell("millrace aws update other", check=False).stderr)
+
+    def test_another_processor_needs_another_package_whatever_its_name(self):
+        self.cloud.set(objects={"s3://bucket/millrace.deb": "/dev/null"})
+        self.update("--package s3://bucket/millrace.deb")
+        self.assertIn("runs the package on m7i.xlarge", self.update("--set InstanceType=m7g.large", check=False).stderr)
+
+    def test_a_node_that_has_stopped_reporting_is_not_current(self):
+        with self.cloud.state() as state:
+            [name] = [each for each in state["parameters"] if "/status/" in each and each.endswith("/2")]
+            state["parameters"][name] = json.dumps({**json.loads(state["parameters"][name]), "time": 1})
+        self.assertIn("node 2: has not reported for two hours", self.shell("millrace aws status events", check=False).stderr)
 
     def test_a_second_update_at_the_same_time_is_refused(self):
         self.stack.status = "UPDATE_IN_PROGRESS"

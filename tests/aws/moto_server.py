@@ -83,6 +83,8 @@ def with_the_retained_resources(original, response):
     stack = stack or response.cloudformation_backend.deleted_stacks[response._get_param("StackName")]
     summaries = []
     for name, definition in stack.template_dict["Resources"].items():
+        if name not in stack.resource_map._parsed_resources:  # moto would create it, and so call the stack's function again
+            continue
         status = "DELETE_SKIPPED" if definition.get("DeletionPolicy", "").startswith("Retain") else "DELETE_COMPLETE"
         summaries.append({"LogicalResourceId": name, "ResourceType": definition["Type"], "ResourceStatus": status if deleted else "CREATE_COMPLETE",
                           "PhysicalResourceId": getattr(stack.resource_map[name], "physical_resource_id", "")})
@@ -105,7 +107,7 @@ def debians_image_is_one_that_moto_has(original, backend, name):
 @creates(Volume)
 def volume_with_its_properties(original, name, definition, account, region, **details):
     given = definition["Properties"]
-    made = client("ec2").create_volume(**{key: value for key, value in given.items() if key != "Tags"},
+    made = client("ec2").create_volume(**{key: int(value) if key in ("Size", "Throughput", "Iops") else value for key, value in given.items() if key != "Tags"},
                                        TagSpecifications=[{"ResourceType": "volume", "Tags": given["Tags"]}])
     return parsing.ec2_models.ec2_backends[account][region].get_volume(made["VolumeId"])
 

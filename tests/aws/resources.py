@@ -251,7 +251,7 @@ class LambdaClient:
     def _get_parameter(self, state, Name):
         return {"Parameter": {"Value": Aws(None, state).ssm_get_parameter(Name, None, None)}}
 
-    def _put_parameter(self, state, Name, Type, Overwrite, Value):
+    def _put_parameter(self, state, Name, Type, Overwrite, Tier, Value):
         put_parameter(state, Name, Value)
 
     def _describe_volumes(self, state, Filters):

@@ -147,6 +147,9 @@ class AlertRulesTest(unittest.TestCase):
         tests = [{"interval": "1m", "input_series": [*inputs, series("up", "", samples)], "promql_expr_test": [
             {"expr": 'count by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[1h]))', "eval_time": "60m",
              "exp_samples": [{"labels": f'{{alertname="{alert}", instance="a"}}', "value": 1}]}]} for alert, samples in (("NodeDown", 0), ("NodeGone", "1x1"))]
+        # A node that fails again and again is never down for long enough, and must not silence the others.
+        tests.append({"interval": "1m", "input_series": [*inputs, series("up", "", "0x4 1x4 " * 6)], "promql_expr_test": [
+            {"expr": 'count(ALERTS{alertname="IsrBelowTarget", alertstate="firing"})', "eval_time": "50m", "exp_samples": [{"labels": "{}", "value": 1}]}]})
         file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "test.yml")
         file.write_text(yaml.safe_dump({"rule_files": [str(harness.ROOT / "deploy/monitoring/rules.yml")], "tests": tests}))
         harness.run(["promtool", "test", "rules", file])

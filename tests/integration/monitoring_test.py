@@ -5,6 +5,7 @@ MILLRACE_DASHBOARDS names a folder with the dashboards of others; their empty pa
 MILLRACE_UPDATE_REFERENCE=1 rewrites the tables of docs/reference/metrics.md.
 """
 
+import gzip
 import json
 import os
 import pathlib
@@ -12,6 +13,7 @@ import re
 import subprocess
 import time
 import unittest
+import urllib.request
 
 import harness
 from harness import dashboards, metrics_reference, mirrors, prometheus, tiers
@@ -48,6 +50,7 @@ class MonitoringTest(unittest.TestCase):
 
     def test_five_nodes(self):
         self.check_sums()
+        self.check_gzip()
         self.check_unread_records()
         self.check_mirror()
         self.check_share_group()
@@ -64,6 +67,11 @@ class MonitoringTest(unittest.TestCase):
         self.prometheus.wait_for("count(kafka_broker_info) == 5 and min(millrace_az_loss_safe) == 1 and min(millrace_topic_isr_margin) == 1")
         self.prometheus.wait_for('sum(millrace_topic_az_loss_unsafe_partitions{topic="single", reason="one_replica"}) == 5')
         self.assertEqual(self.prometheus.query('kafka_server_brokertopicmetrics_bytesin_total{topic=""}'), [])
+
+    def check_gzip(self):
+        request = urllib.request.Request(f"http://{self.cluster.nodes[0].http}/metrics", headers={"Accept-Encoding": "gzip"})
+        with urllib.request.urlopen(request, timeout=30) as response:
+            self.assertIn(b"\nkafka_brokers ", gzip.decompress(response.read()))
 
     def check_unread_records(self):
         """Uses a topic that has most partitions on other nodes than the coordinator's."""

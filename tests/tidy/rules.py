@@ -134,9 +134,10 @@ NEVER_ITERATED = "// never iterated"
 # Everywhere.
 LEFTOVERS = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 TEST_SLEEP = re.compile(r"\b(sleep_for|sleep_until|usleep|nanosleep)\b|(?<![\w.])sleep\(\d")
-# Pauses inside tests/ are allowed where a process is watched, a fault chooses its moment or a disk is slow.
+# Pauses inside tests/ are allowed where a process is watched, a fault chooses its moment, a disk is slow, or a
+# stand-in runs a pause of the product.
 MAY_PAUSE = ["tests/integration/harness/__init__.py", "tests/integration/harness/zone_network.py",
              "tests/integration/kill9_test.py", "tests/integration/routine_changes_test.py",
              "tests/integration/peers/offset_senders_peer.py", "tests/bench", "tests/chaos", "tests/tidy",
-             "tests/powercut/volatile_disk.cc"]
+             "tests/powercut/volatile_disk.cc", "tests/aws/account.py", "tests/aws/fake_tools.py"]
 PYTHON_SLEEP = re.compile(r"\btime\.sleep\(")

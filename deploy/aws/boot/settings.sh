@@ -88,7 +88,7 @@ settings_refusal() {
   if line=$(grep -m 1 -Ev '^[A-Za-z0-9_.-]+=' "$1"); then
     echo "'$line' is not NAME=VALUE"
   elif [ "$(sha256sum <"$1")" = "$(content_of "$STATE/failed-settings")" ]; then
-    echo "the node has not served with them, and has returned to the previous ones; millrace aws logs says why"
+    echo "the node has not served with them, and has returned to the previous ones; millrace aws logs says why. For another attempt, unset them and set them again"
   else
     merge_settings "$SCRATCH/stack.properties" "$1" >"$candidate"
     config_refusal "$candidate" | sed "s,${candidate}[:0-9]* *,,g"

@@ -50,6 +50,6 @@ publish_status() {
   [ "$report" != "$(content_of "$STATE/report")" ] || [ "$(age_of "$STATE/report")" -ge 3600 ] || return 0
   # Parameter Store refuses a value with {{.
   call_aws ssm put-parameter --name "/millrace/$STACK/status/$UUID/$NODE" --type String --overwrite \
-    --value="$(jq -ac '.time = (now | floor)' <<<"$report" | sed 's/{{/{ {/g')" >/dev/null
+    --value="$(jq -ac '.time = (now | floor)' <<<"$report" | sed ':a;s/{{/{ {/;ta')" >/dev/null
   echo "$report" >"$STATE/report"
 }

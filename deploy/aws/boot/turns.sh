@@ -63,6 +63,12 @@ quorum_obstacle() {
     | select(length < 3 and index($node)) | "the quorum has fewer than three voters"' <<<"$BROKERS"
 }
 
+# An operator who has taken the turn expects the node to be left alone, unless the turn is forced.
+operator_obstacle() {
+  jq -r --argjson node "$1" --arg reason "$OWN_REASON" 'select(.node_id == $node and (.reason | startswith($reason) | not))
+    | "an operator holds the turn for node \($node)"' <<<"$TURN"
+}
+
 # take_turn NODE INSTANCE REASON: prints why the node may not stop; nothing if it has the turn now. Topics with too few
 # replicas are no obstacle, or one of them would hold off all updates for ever. Each kind of turn is checked again after
 # the other was taken, because millrace.version may be raised in between.
@@ -71,7 +77,10 @@ take_turn() {
   read_version_level
   read_lock
   obstacle=$(lock_obstacle "$1")
-  [ -n "$obstacle" ] || [ "$(jq .forced <<<"$TURN")" = true ] || obstacle=$(quorum_obstacle "$1")
+  if [ "$(jq .forced <<<"$TURN")" != true ]; then
+    [ -n "$obstacle" ] || obstacle=$(operator_obstacle "$1")
+    [ -n "$obstacle" ] || obstacle=$(quorum_obstacle "$1")
+  fi
   if [ -n "$obstacle" ] || [ -z "$VERSION_LEVEL" ]; then
     echo "${obstacle:-the cluster does not respond}"
   elif [ "$VERSION_LEVEL" -ge 6 ]; then
@@ -87,7 +96,7 @@ take_cluster_turn() {
   if [[ $obstacle =~ (node\ [0-9]+)\ (has\ held|holds)\ the\ turn ]]; then
     echo "${BASH_REMATCH[1]} holds the turn"
   elif [ -n "$obstacle" ]; then
-    echo "${obstacle#*does not get the turn: }; to go on anyway, run: millrace maintenance begin $1 --force"
+    echo "${obstacle#*does not get the turn: }; only if that cannot be fixed, stop this node regardless: millrace maintenance begin $1 --force"
   else
     read_lock
     lock_obstacle "$1"
@@ -98,7 +107,7 @@ take_lock() {
   local obstacle number=$((LOCK_NUMBER + 1))
   obstacle=$(cluster_refusal maintenance begin "$1" --accept-downtime --dry-run)
   if [ -n "$obstacle" ]; then
-    echo "${obstacle#*does not get the turn: }; to go on anyway, terminate $2"
+    echo "${obstacle#*does not get the turn: }; only if that cannot be fixed, stop this node regardless: terminate $2"
     return
   fi
   [ "$1" != "$NODE" ] || touch "$STATE/holds-lock"

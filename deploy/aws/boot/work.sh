@@ -21,12 +21,22 @@ reboot_instance() {
 
 is_going_down() { [ -e "$STATE/terminates" ] || cmp -s /proc/sys/kernel/random/boot_id "$STATE/reboots"; }
 
+# The first request may have failed, and the cluster may have changed since.
 repeat_request_to_go_down() {
+  local action=reboot obstacle=''
   if [ -e "$STATE/terminates" ]; then
+    action=replace
     note activity "replaces its instance"
-    [ "$(group_fact "$NODE" "(.instances[] | select(.id == \$self) | .state)")" != InService ] || terminate_instance "$INSTANCE"
+    [ "$(group_fact "$NODE" "(.instances[] | select(.id == \$self) | .state)")" = InService ] || return 0
   else
     note activity reboots
+  fi
+  [ "$CONDITION" != serves ] || obstacle=$(take_turn "$NODE" "$INSTANCE" "$action, in another attempt")
+  if [ -n "$obstacle" ]; then
+    note activity "waits to $action, in another attempt: $obstacle"
+  elif [ "$action" = replace ]; then
+    terminate_instance "$INSTANCE"
+  else
     systemctl reboot
   fi
 }
@@ -42,28 +52,29 @@ refusal_of_wanted_settings() {
   echo "${refusal:+keeps its last good settings, because it refuses the new ones: $refusal}"
 }
 
-# Sets ACTION to replace, reboot, restart or nothing, and REASON. A refusal is noted as the node's problem.
+# Sets ACTION to replace, reboot, restart or nothing, REASON, and IS_URGENT. A refusal is noted as the node's problem.
 find_work() {
   local window event outdated refusal
-  ACTION='' REASON='' NEW_SETTINGS=$STATE/settings
+  ACTION='' REASON='' IS_URGENT='' NEW_SETTINGS=$STATE/settings
   window=$(wish window)
   event=$(scheduled_event)
   note scheduled_event "$event"
   outdated=$(outdated_instance "$NODE")
-  if [ "$outdated" = "$INSTANCE" ]; then
+  if [ -n "$event" ] && is_event_due "$event" "$window"; then
+    ACTION=replace REASON="the event $event" IS_URGENT=yes
+  elif [ "$outdated" = "$INSTANCE" ]; then
     ACTION=replace REASON="a new launch template"
-  elif [ -n "$event" ] && is_event_due "$event" "$window"; then
-    ACTION=replace REASON="the event $event"
   elif [ -n "$event" ]; then
     note deferred "the event, until the window $window"
   fi
   [ -z "$ACTION" ] && [ "$CONDITION" != boots ] || return 0
+  [ "$(sha256sum <"$SCRATCH/settings")" = "$(content_of "$STATE/failed-settings")" ] || rm -f "$STATE/failed-settings"
   if ! cmp -s "$SCRATCH/settings" "$STATE/settings"; then
     refusal=$(refusal_of_wanted_settings)
     note problem "$refusal"
     [ -n "$refusal" ] || ACTION=restart REASON="new settings" NEW_SETTINGS=$SCRATCH/settings
   fi
-  [ "$RESTART_REQUEST" = "$(content_of "$STATE/restarted-for")" ] || ACTION=restart REASON=${REASON:-a request to restart}
+  [ "$RESTART_REQUEST" = "$(content_of "$STATE/restarted-for")" ] || ACTION=restart REASON=${REASON:-an operator}
   [ -z "$ACTION" ] && needs_reboot || return 0
   if is_in_window "$window"; then
     ACTION=reboot REASON="security updates"
@@ -93,7 +104,7 @@ try_work() {
   local obstacle='' refusal
   [ "$CONDITION" = boots ] || obstacle=$(stack_obstacle)
   # EC2 does not wait until an operator has corrected a failed update.
-  [[ $REASON != "the event"* || $obstacle != *_FAILED ]] || obstacle=''
+  [[ -z $IS_URGENT || $obstacle != *_FAILED ]] || obstacle=''
   if [ -z "$obstacle" ] && [ "$ACTION" = replace ]; then
     refusal=$(package_refusal)
     note problem "${refusal:+keeps its instance: $refusal}"

@@ -62,7 +62,9 @@ void MaintenanceScenario::hold(Agent& agent, Offset grant) {
   ++turns_;
   ++agent.turns;
   SimBroker& broker = cluster_.brokers().at(agent.node);
-  if (restarts_brokers_ && broker.process != nullptr && random_.chance(1, 4)) {
+  // An orderly run expects that no record of acks=1 is lost.
+  if (restarts_brokers_ && !cluster_.plan().is_orderly && broker.process != nullptr &&
+      random_.chance(1, 4)) {
     cluster_.crash(broker, Death::kKilled);
     cluster_.restart_later(broker);
   }
@@ -105,7 +107,8 @@ void MaintenanceScenario::on_image(const controller::MetadataImage& image) {
   }
 }
 
-void MaintenanceScenario::finish() {
+/// Not under load, which may keep followers out of an ISR that has only the leader.
+void MaintenanceScenario::check_idle() {
   for (const auto& agent : agents_) agent->turns = 0;
   const auto has_had_turn = [](const auto& agent) { return agent->turns > 0; };
   const auto stays_away = [](const auto& each) { return each.second.stays_away; };

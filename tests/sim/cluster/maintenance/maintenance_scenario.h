@@ -20,7 +20,7 @@ class MaintenanceScenario final : public Scenario {
 
   void start() override;
   void on_faults_ended() override { restarts_brokers_ = false; }
-  void finish() override;
+  void check_idle() override;
   void on_image(const controller::MetadataImage& image) override;
   void add_counts(EventCounts& counts) const override { counts.add("turn held", turns_); }
 
