@@ -74,10 +74,11 @@ Answer<std::vector<std::string>> choose_template(const Invocation& invocation,
     return names;
   const VpcKind vpc =
       update.stack.parameters.contains("VpcCidr") ? VpcKind::kNew : VpcKind::kExisting;
-  const auto known =
-      parameter_names(stack_template((update.nodes_now() + kZones - 1) / kZones, vpc));
+  const auto known = parameter_names(stack_template(1, vpc));
   for (const std::string& name : names) {
-    if (std::ranges::count(known, name) == 0)
+    // Each node has the parameters of node 1.
+    const std::string stem = name.substr(0, name.find_last_not_of("0123456789") + 1);
+    if (std::ranges::count(known, stem == name ? name : stem + "1") == 0)
       return problem(cannot_update(
           update.stack, "has the parameter " + name + ", which this program does not know",
           "use the millrace command of the stack's release, or a newer one"));

@@ -53,7 +53,8 @@ class BootTest(unittest.TestCase):
         self.assertIn("\nmillrace.s3.url=s3://events-bucket/millrace\n", first.path("/etc/millrace/millrace.properties").read_text())
         self.assertEqual(first.run("systemd-analyze verify --man=no /usr/lib/millrace/aws/millrace-* 2>&1 | grep millrace || true"), "")
         self.assertEqual(first.run("cd /etc/systemd/system; ls *.wants/millrace*").split(),
-                         ["multi-user.target.wants/millrace-aws.service", "timers.target.wants/millrace-aws-maintain.timer"])
+                         ["multi-user.target.wants/millrace-aws-logs.service", "multi-user.target.wants/millrace-aws.service",
+                          "timers.target.wants/millrace-aws-maintain.timer"])
 
         first.power_off()
         first.power_on()

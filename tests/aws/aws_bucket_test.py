@@ -6,7 +6,7 @@ import unittest
 
 import stack_template
 from cloud import Cloud
-from cloudformation import ACCOUNT_ID, Stack
+from cloudformation import ACCOUNT_ID, Stack, fail_once_at
 from workstation import EXISTING_VPC, Workstation, documented
 
 PACKAGE_URL = "s3://bucket/millrace.deb"
@@ -28,7 +28,7 @@ class BucketTest(unittest.TestCase):
     def check_nodes_use(self, stack: Stack, bucket: str) -> None:
         for node in (1, 2, 3):
             self.assertIn(f"\nBUCKET={bucket}\n", stack.resources[f"Template{node}"].properties["LaunchTemplateData"]["UserData"])
-        statements = stack.resources["Role"].properties["Policies"][0]["PolicyDocument"]["Statement"]
+        statements = filter(None, stack.resources["Role"].properties["Policies"][0]["PolicyDocument"]["Statement"])
         self.assertEqual({each["Resource"]: each["Action"] for each in statements if bucket in each.get("Resource", "")},
                          {f"arn:aws:s3:::{bucket}": "s3:ListBucket", f"arn:aws:s3:::{bucket}/millrace/*": ["s3:GetObject", "s3:PutObject", "s3:DeleteObject"]})
 
@@ -69,7 +69,7 @@ class BucketTest(unittest.TestCase):
         self.assertIs(stack.instance(1), first)
 
     def test_a_rollback_returns_to_the_own_bucket(self) -> None:
-        self.cloud.fails = lambda node, data: node == 2 and "BUCKET=other" in data["UserData"]
+        self.stack.after_resource = fail_once_at("Node2")
         self.deploy(self.template, ExistingBucket="other", check=False)
         self.assertEqual(self.stack.status, "UPDATE_ROLLBACK_COMPLETE")
         self.check_nodes_use(self.stack, self.bucket)

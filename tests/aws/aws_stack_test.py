@@ -147,7 +147,7 @@ class StackTest(unittest.TestCase):
         self.cloud.set(parameters={**self.cloud.read("parameters"), **foreign})
         done = self.shell("millrace aws purge events --yes")
         self.assertLessEqual(foreign.items(), self.cloud.read("parameters").items())
-        self.assertEqual([name in done.stdout for name in (*own, PACKAGE)], [True] * 4)
+        self.assertEqual((len(own), [name for name in (*own, PACKAGE) if name not in done.stdout]), (7, []))
         self.assertIn("all records", done.stderr)
 
     def test_create_refuses_a_package_that_is_not_in_s3(self):

@@ -44,6 +44,7 @@ class MonitoringTest(unittest.TestCase):
         for topic in ("orders", "single"):
             self.millrace("produce", topic, "--key-delimiter", ":", stdin="".join(f"{n}:value\n" for n in range(500)))
             self.millrace("group", "seek", "billing", topic, "--to", "3")
+        self.millrace("maintenance", "begin", "5", "--force")
         self.millrace("quota", "set", "--default-user", "producer_byte_rate=100MB")
         LightLoad(self, self.cluster.address, ["live"], "readers")
         self.prometheus = prometheus.Prometheus(self, self.cluster.nodes)

@@ -80,7 +80,7 @@ groups:
       - alert: IsrBelowTarget
         expr: |
           count by (cluster) (min by (cluster, topic) (millrace_topic_isr_margin) < 1)
-          unless on (cluster) ALERTS{alertname=~"NodeDown|NodeGone", alertstate="firing"}
+          unless on (cluster) (ALERTS{alertname="NodeDown", alertstate="firing"} or ALERTS{alertname="NodeGone"})
         for: 15m
         labels: {severity: page}
         annotations:
@@ -113,7 +113,7 @@ groups:
         expr: |
           sum by (cluster) (kafka_server_replicamanager_underreplicatedpartitions)
           > max by (cluster) (millrace_partitions_moving)
-          unless on (cluster) ALERTS{alertname=~"NodeDown|NodeGone", alertstate="firing"}
+          unless on (cluster) (ALERTS{alertname="NodeDown", alertstate="firing"} or ALERTS{alertname="NodeGone"})
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -172,7 +172,7 @@ groups:
       - alert: NodeFenced
         expr: |
           max by (cluster) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
-          unless on (cluster) ALERTS{alertname=~"NodeDown|NodeGone", alertstate="firing"}
+          unless on (cluster) (ALERTS{alertname="NodeDown", alertstate="firing"} or ALERTS{alertname="NodeGone"})
         for: 15m
         labels: {severity: ticket}
         annotations:
@@ -197,7 +197,7 @@ groups:
         expr: |
           min by (cluster, az) (millrace_az_loss_safe) == 0
           and on (cluster) count by (cluster, instance) (millrace_az_loss_safe) > 1
-          unless on (cluster) ALERTS{alertname=~"NodeDown|NodeGone", alertstate="firing"}
+          unless on (cluster) (ALERTS{alertname="NodeDown", alertstate="firing"} or ALERTS{alertname="NodeGone"})
         for: 30m
         labels: {severity: ticket}
         annotations:
