@@ -102,8 +102,9 @@ void judge_by_console_log(const AwsCli& aws, StackNode& node) {
 void judge_by_report(const Json& group, const NodeParameters& parameters, StackNode& node) {
   const Json& report = node.report;
   if (const Json time = report.value("time", Json());
-      time.is_number() && wall_now().value() / 1e3 - time.get<double>() >
-                              std::chrono::duration<double>(kReportAgeMax).count())
+      time.is_number_integer() &&
+      time.get<std::int64_t>() <
+          wall_now().value() / 1000 - std::chrono::seconds(kReportAgeMax).count())
     return set_state(node, State::kFailed, "has not reported for two hours; its instance may hang");
   const auto restart = parameters.restarts.find(std::to_string(node.id));
   if (text_in(report, "launch_version") != launch_version_in(group) ||
@@ -174,7 +175,7 @@ Answer<std::string> read_wanted_settings(const AwsCli& aws, const StackDescripti
 
 Answer<std::string> send_node_request(const AwsCli& aws, const std::string& name,
                                       const std::string& arguments) {
-  const std::string token = std::to_string(wall_now().value());
+  std::string token = std::to_string(wall_now().value());
   CLI_TRY(aws.call({"ssm", "put-parameter", "--name", name, "--type", "String", "--overwrite",
                     "--value", arguments.empty() ? token : token + " " + arguments}));
   return token;

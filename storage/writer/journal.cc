@@ -138,6 +138,8 @@ Status make_empty(File& file, std::uint64_t bytes) {
   RETURN_IF_ERROR(file.truncate(0));
   if (auto allocated = file.allocate(0, bytes, false); !allocated) {
     if (allocated.error().code != ErrorCode::kNoSpace) return allocated;
+    // A partial allocation fills the disk, so the node would not start with a lower setting either.
+    RETURN_IF_ERROR(file.truncate(0));
     return fail(ErrorCode::kNoSpace,
                 fmt::format("{}; each of the two journal files takes {} bytes: free that much, or "
                             "set millrace.journal.bytes lower",

@@ -146,7 +146,7 @@ class TurnsTest(unittest.TestCase):
             self.stack.instance(node).run("echo DOWN_SECONDS=20 >>/etc/millrace-aws.conf")
         self.assertIn("not served with them", self.aws("update", "--setting millrace.journal.bytes=1GiB", check=False).stderr)
         self.aws("update", "--unset-setting millrace.journal.bytes")
-        self.assertEqual(len(set(self.watch.stopped_nodes())), 1)
+        self.assertEqual(len(set(self.watch.stopped_nodes())), 1, [self.stack.instance(node).console()[-400:] for node in (1, 2, 3)])
         self.watch.finish()
 
     @harness.long_only
@@ -176,7 +176,8 @@ class TurnsTest(unittest.TestCase):
         self.deploy(self.template, check=False)
         self.assertEqual(self.stack.status, "UPDATE_ROLLBACK_COMPLETE")
         self.aws("update", "--nodes-per-az 1")
-        self.assertEqual(([each["node_id"] for each in self.account.items("node", "list")], self.watch.stopped_nodes()), ([1, 2, 3], []))
+        registered = [each["node_id"] for each in self.account.items("node", "list") if each["fenced"] is not None]
+        self.assertEqual((registered, self.watch.stopped_nodes()), ([1, 2, 3], []))
         self.stack.instance(2).stop_node()
         self.on_node("quorum remove-voter --node 2 --force")
         self.aws("update", f"--set ExistingVolume2={self.account.create_volume(2, Size=1)}")

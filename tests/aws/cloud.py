@@ -142,7 +142,7 @@ class Cloud:
             token, action, *nodes = state["parameters"].get(f"{prefix}/resize/{stack}", "0 none").split()
             self.drained |= {int(each) for each in nodes if action == "drain"}
             fake_tools.put_parameter(state, f"{prefix}/status/{stack}/{instance.node}", json.dumps({
-                "instance": instance.id, "instance_type": state["instances"][instance.id]["instance-type"], "time": time.time(), "launch_version": state["groups"][name]["LaunchTemplate"]["Version"],
+                "instance": instance.id, "instance_type": state["instances"][instance.id]["instance-type"], "time": int(time.time()), "launch_version": state["groups"][name]["LaunchTemplate"]["Version"],
                 "wanted_version": str(state["parameter_versions"].get(f"{prefix}/wanted")), "resize": {"token": token},
                 "restart": state["parameters"].get(f"{prefix}/restart/{stack}/{instance.node}", ""),
                 "occupied": sorted(set(range(1, len(self.scaling.siblings(name)) + 2)) - self.drained)}))

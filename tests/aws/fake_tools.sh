@@ -23,7 +23,7 @@ case ${0##*/} in
       *" is-failed "*) with_account has-failed ;;
       *" MainPID "*) cat /run/millraced.pid ;;
       " reboot ") with_account reboot ;;
-      *" start "* | *" stop "*) ;;
+      *" start "* | *" stop "* | *" reset-failed "*) ;;
       *) exec /bin/systemctl --root=/ --quiet "$@" ;;
     esac
     ;;

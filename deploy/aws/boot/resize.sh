@@ -19,7 +19,8 @@ resize_drain() {
 resize_remove() {
   local node
   for node; do
-    [ "$(count_nodes true "$node")" -gt 0 ] || continue
+    # The list shows an unregistered node for a while, as an observer of the quorum.
+    [ "$(count_nodes '.fenced != null' "$node")" -gt 0 ] || continue
     if [ -n "$(group_fact "$node" .node)" ] || [ "$(count_nodes .fenced "$node")" -eq 0 ] || [ -n "$(cluster_refusal node remove "$node")" ]; then
       note resize_activity "waiting to unregister node $node"
     fi

@@ -2,6 +2,7 @@
 # shellcheck shell=bash
 
 restart_node() {
+  systemctl reset-failed millrace.service || true # systemd refuses a unit that has just failed too often
   systemctl restart --no-block millrace.service
   touch "$STATE/down-since"
   CONDITION=starts
@@ -99,6 +100,16 @@ carry_out_work() {
   esac
 }
 
+# The previous holder of the turn may have failed with the settings since this run has read the reports. It forgets that
+# when the settings change.
+has_previous_holder_failed() {
+  local version
+  rm -f "$SCRATCH/reports"
+  [ -z "$(refusal_of_wanted_settings)" ] || return 0
+  version=$(call_aws ssm get-parameters --names "/millrace/$STACK/wanted" --output json | jq -r '.Parameters[0].Version')
+  [ "$version" != "$WANTED_VERSION" ]
+}
+
 # A node that has never been started, or has been down for long, needs no turn: the work may be what brings it up.
 try_work() {
   local obstacle='' refusal
@@ -118,6 +129,8 @@ try_work() {
   fi
   if [ -n "$obstacle" ]; then
     note activity "waits to $ACTION for $REASON: $obstacle"
+  elif [ "$REASON" = "new settings" ] && has_previous_holder_failed; then
+    note activity "returns the turn"
   else
     carry_out_work
   fi
