@@ -119,7 +119,7 @@ std::string filled_template(int nodes_per_zone, VpcKind vpc, const std::string& 
 
 std::string stack_template(int nodes_per_zone, VpcKind vpc) {
   const std::string source = without_comments(shipped_file("aws/custom_resources.py"));
-  const std::string text = filled_template(nodes_per_zone, vpc, source);
+  std::string text = filled_template(nodes_per_zone, vpc, source);
   if (text.size() <= kDirectUploadBytesMax) return text;
   const std::string smaller = filled_template(nodes_per_zone, vpc, compressed_function(source));
   return smaller.size() <= kDirectUploadBytesMax ? smaller : text;
