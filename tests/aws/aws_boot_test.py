@@ -95,6 +95,7 @@ class BootTest(unittest.TestCase):
         harness.wait_until(lambda: shown() == old, "the node to show a certificate that is due")
         os.truncate(self.account.directory / instance.volume, 2 << 30)
         harness.run(["losetup", "--set-capacity", self.account.device(instance.volume)])
+        instance.run("touch -d '1 hour ago' /var/lib/millrace-aws/*/looked-after")  # the timer does this work once an hour
         said = instance.run(maintain)
         self.assertIn("has a new certificate", said)
         harness.wait_until(lambda: shown() != old, "the node to show the new certificate")

@@ -49,10 +49,11 @@ class Stack:
 
     @property
     def status(self):
-        return self.cloud.read("stack_statuses")[self.id]
+        return self._status
 
     @status.setter
     def status(self, value):
+        self._status = value
         with self.cloud.state() as state:
             state["stack_statuses"][self.id] = value
 

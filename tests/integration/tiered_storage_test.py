@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Stock clients read records that only the bucket has, while nodes are killed and S3 fails."""
 
+import os
 import pathlib
 import unittest
 
@@ -112,6 +113,7 @@ class TieredStorageTest(unittest.TestCase):
         self.node.millrace("topic", "alter", "orders", "-c", "remote.storage.enable=true", "-c", "local.retention.ms=500")
         return source
 
+    @unittest.skipIf("MILLRACE_S3_ENDPOINT" in os.environ, "it needs an outage of the tests' own S3 server")
     def test_a_mirror_pauses_while_too_much_waits_for_its_upload(self):
         self.make_cluster(1)
         self.node.settings["millrace.tier.memory.bytes"] = str(1 << 20)  # 4 MiB may wait
