@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <bit>
 #include <concepts>
 #include <cstdint>
@@ -7,6 +9,7 @@
 #include <memory>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/check.h"
@@ -24,22 +27,32 @@ inline std::string_view as_text(ByteView bytes) {
   return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }
 
+/// Converts between the processor's byte order and big-endian, in either direction.
+template <std::integral T>
+constexpr T swap_be(T value) {
+  static_assert(std::endian::native == std::endian::little);
+  if constexpr (sizeof(T) == 8) {
+    return static_cast<T>(__builtin_bswap64(static_cast<std::uint64_t>(value)));
+  } else if constexpr (sizeof(T) == 4) {
+    return static_cast<T>(__builtin_bswap32(static_cast<std::uint32_t>(value)));
+  } else if constexpr (sizeof(T) == 2) {
+    return static_cast<T>(__builtin_bswap16(static_cast<std::uint16_t>(value)));
+  } else {
+    return value;
+  }
+}
+
 /// Big-endian integers, as Kafka's protocol and files have them. Requires: sizeof(T) bytes at `at`.
 template <std::integral T>
 T load_be(const std::uint8_t* at) {
-  std::make_unsigned_t<T> value = 0;
-  for (std::size_t i = 0; i < sizeof(T); ++i) {
-    value = static_cast<std::make_unsigned_t<T>>((value << (sizeof(T) > 1 ? 8 : 0)) | at[i]);
-  }
-  return static_cast<T>(value);
+  T value = 0;
+  std::memcpy(&value, at, sizeof(T));
+  return swap_be(value);
 }
 template <std::integral T>
 void store_be(std::uint8_t* at, T value) {
-  auto bits = static_cast<std::make_unsigned_t<T>>(value);
-  for (std::size_t i = sizeof(T); i-- > 0;) {
-    at[i] = static_cast<std::uint8_t>(bits);
-    if constexpr (sizeof(T) > 1) bits = static_cast<std::make_unsigned_t<T>>(bits >> 8);
-  }
+  const T swapped = swap_be(value);
+  std::memcpy(at, &swapped, sizeof(T));
 }
 
 /// Immutable bytes with shared ownership: a view plus whatever keeps it alive. Copies are cheap,
@@ -87,17 +100,47 @@ class BytesChain {
  public:
   BytesChain() = default;
   explicit BytesChain(SharedBytes piece) { append(std::move(piece)); }
+  BytesChain(const BytesChain&) = default;
+  BytesChain& operator=(const BytesChain&) = default;
+  /// `other` is empty afterwards.
+  BytesChain(BytesChain&& other) noexcept
+      : pieces_(std::move(other.pieces_)), bytes_(other.bytes_) {
+    other.clear();
+  }
+  BytesChain& operator=(BytesChain&& other) noexcept {
+    if (this == &other) return *this;
+    pieces_ = std::move(other.pieces_);
+    bytes_ = other.bytes_;
+    other.clear();
+    return *this;
+  }
+  ~BytesChain() = default;
 
   void append(SharedBytes piece) {
     if (piece.empty()) return;
     bytes_ += piece.size();
     pieces_.push_back(std::move(piece));
   }
-  void append(BytesChain chain) {
+  void append(BytesChain&& chain) {
     for (auto& piece : chain.pieces_) append(std::move(piece));
+    chain.clear();
+  }
+  /// Requires: `chain` is another one.
+  void append(const BytesChain& chain) {
+    for (const auto& piece : chain.pieces_) append(piece);
   }
 
-  [[nodiscard]] const std::vector<SharedBytes>& pieces() const { return pieces_; }
+  /// Valid until the chain is changed or moved.
+  [[nodiscard]] std::span<const SharedBytes> pieces() const {
+    return {pieces_.data(), pieces_.size()};
+  }
+  /// The pieces for a gathering write.
+  [[nodiscard]] absl::InlinedVector<ByteView, 4> views() const {
+    absl::InlinedVector<ByteView, 4> views;
+    views.reserve(pieces_.size());
+    for (const auto& piece : pieces_) views.push_back(piece.view());
+    return views;
+  }
   /// Total bytes of all pieces.
   [[nodiscard]] std::size_t size() const { return bytes_; }
   [[nodiscard]] bool empty() const { return bytes_ == 0; }
@@ -115,7 +158,13 @@ class BytesChain {
   }
 
  private:
-  std::vector<SharedBytes> pieces_;
+  void clear() {
+    pieces_.clear();
+    bytes_ = 0;
+  }
+
+  // An appended batch has two pieces: its new header and the rest.
+  absl::InlinedVector<SharedBytes, 2> pieces_;
   std::size_t bytes_ = 0;
 };
 

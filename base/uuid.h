@@ -1,12 +1,14 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <compare>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/result.h"
 
 namespace millrace {
@@ -33,15 +35,26 @@ class Uuid {
   [[nodiscard]] constexpr const std::array<std::uint8_t, kBytes>& bytes() const { return bytes_; }
   [[nodiscard]] constexpr bool is_zero() const { return *this == Uuid(); }
 
-  friend constexpr auto operator<=>(const Uuid&, const Uuid&) = default;
-  friend constexpr bool operator==(const Uuid&, const Uuid&) = default;
+  /// Ids are ordered by their bytes. Comparing them as two words saves a call of memcmp.
+  friend constexpr std::strong_ordering operator<=>(const Uuid& a, const Uuid& b) {
+    if (a.word(0) != b.word(0)) return swap_be(a.word(0)) <=> swap_be(b.word(0));
+    if (a.word(1) != b.word(1)) return swap_be(a.word(1)) <=> swap_be(b.word(1));
+    return std::strong_ordering::equal;
+  }
+  friend constexpr bool operator==(const Uuid& a, const Uuid& b) {
+    return a.word(0) == b.word(0) && a.word(1) == b.word(1);
+  }
 
   template <class H>
   friend H AbslHashValue(H state, const Uuid& id) {
-    return H::combine(std::move(state), id.bytes_);
+    return H::combine(std::move(state), id.word(0), id.word(1));
   }
 
  private:
+  [[nodiscard]] constexpr std::uint64_t word(std::size_t index) const {
+    return std::bit_cast<std::array<std::uint64_t, 2>>(bytes_)[index];
+  }
+
   std::array<std::uint8_t, kBytes> bytes_{};
 };
 

@@ -24,6 +24,9 @@ inline constexpr std::uint64_t kScarceFetchBytes = 128 << 10;
 /// A fetch that has no more than this left to read needs no free memory, so consumers that are up
 /// to date never wait.
 inline constexpr std::uint64_t kSmallFetchBytes = 16 << 10;
+/// The most memory of one shard for its newest small batches. More would only leave the CPU's
+/// cache.
+inline constexpr std::size_t kRecentBatchBytesMax = 2 << 20;
 /// The memory that a request in progress takes for each partition, beside the records, as measured.
 inline constexpr std::uint64_t kAppendStateBytes = 1024;
 inline constexpr std::uint64_t kFetchStateBytes = 640;
@@ -50,7 +53,8 @@ inline constexpr std::size_t kWaitingFetchesMax = 50'000;
 inline constexpr std::chrono::milliseconds kUnwatchedFetchDelay{200};
 /// Requests that one shard handles at a time. A further request has its connection closed.
 inline constexpr std::size_t kPendingRequestsMax = 200'000;
-/// max.incremental.fetch.session.cache.slots of one shard.
+/// max.incremental.fetch.session.cache.slots of one shard. This limit and the next apply once more
+/// to the sessions that a shard keeps for clients without session ids.
 inline constexpr std::size_t kFetchSessionsMax = 1'000;
 /// Partitions in all fetch sessions of one shard.
 inline constexpr std::size_t kFetchSessionPartitionsMax = 200'000;
@@ -81,6 +85,9 @@ inline constexpr std::size_t kRecompressedOnLoopBytesMax = 128 << 10;
 
 /// For this long after a consumer's fetch, a follower gets each new high watermark at once.
 inline constexpr std::chrono::seconds kFollowerConsumerTime{60};
+/// A fetch session reads even its idle partitions this often, so that followers know of the
+/// consumer.
+inline constexpr std::chrono::seconds kFetchFullScanInterval = kFollowerConsumerTime / 2;
 /// Where consumers read only from leaders, a new high watermark waits one to two times this long
 /// for records that take it to the followers.
 inline constexpr std::chrono::milliseconds kHighWatermarkDelay{200};

@@ -65,6 +65,10 @@ std::size_t MemoryLimits::fetch_session_partitions() const {
   return std::min(kFetchSessionPartitionsMax, shard_bytes_ / 64 / kFetchSessionPartitionBytes);
 }
 
+std::size_t MemoryLimits::recent_batch_bytes() const {
+  return std::min(kRecentBatchBytesMax, shard_bytes_ / 128);
+}
+
 std::size_t MemoryLimits::share_session_partitions() const {
   return std::min(kAllShareSessionsPartitionsMax, node_bytes_ / 64 / kShareSessionPartitionBytes);
 }

@@ -30,6 +30,7 @@ class MemoryLimits {
   [[nodiscard]] std::uint64_t uncommitted_copy_bytes(std::uint64_t bytes_max) const;
   [[nodiscard]] std::size_t waiting_fetch_partitions() const;
   [[nodiscard]] std::size_t fetch_session_partitions() const;
+  [[nodiscard]] std::size_t recent_batch_bytes() const;
   [[nodiscard]] std::size_t share_session_partitions() const;
   [[nodiscard]] std::size_t share_partitions() const;
   /// These two are for one partition of an internal topic with `partition_count` partitions,

@@ -36,11 +36,15 @@ MetadataView::MetadataView(NodeId self, const Settings& settings)
 bool MetadataView::take(controller::ImagePtr image) {
   const bool are_settings_new = !image_ || image_->cluster_configs() != image->cluster_configs() ||
                                 image_->broker_configs() != image->broker_configs();
-  if (are_settings_new) effective_ = controller::effective_settings(node_settings_, *image, self_);
+  if (are_settings_new) {
+    effective_ = controller::effective_settings(node_settings_, *image, self_);
+    fetch_bytes_max_ = static_cast<std::size_t>(effective_.get_long("fetch.max.bytes"));
+  }
   concerns_all_partitions_ = are_settings_new || image_->brokers() != image->brokers() ||
                              image_->features() != image->features();
   previous_ = image_ ? std::move(image_) : controller::MetadataImage::empty();
   image_ = std::move(image);
+  ++generation_;
   topic_changes_ = image_->topics_changed_since(*previous_);
   if (concerns_all_partitions_) {
     traits_.clear();

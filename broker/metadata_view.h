@@ -40,8 +40,12 @@ class MetadataView {
   [[nodiscard]] bool is_there() const { return image_ != nullptr; }
   [[nodiscard]] const controller::MetadataImage& image() const { return *image_; }
   [[nodiscard]] const controller::ImagePtr& shared_image() const { return image_; }
+  /// Grows with each new image and each change of the lease.
+  [[nodiscard]] std::uint64_t generation() const { return generation_; }
   /// The node's settings with the cluster's dynamic ones.
   [[nodiscard]] const Settings& settings() const { return effective_; }
+  /// fetch.max.bytes, without the cost of a lookup.
+  [[nodiscard]] std::size_t fetch_bytes_max() const { return fetch_bytes_max_; }
   [[nodiscard]] const Racks& racks() const { return racks_; }
   /// The topics that the last take() created, changed or deleted.
   [[nodiscard]] const std::vector<controller::TopicChange>& topic_changes() const {
@@ -76,7 +80,10 @@ class MetadataView {
   void set_disk(DiskSlowness disk) { disk_ = std::move(disk); }
   [[nodiscard]] const DiskSlowness& disk() const { return disk_; }
 
-  void set_lease(LeaseState lease) { lease_ = std::move(lease); }
+  void set_lease(LeaseState lease) {
+    lease_ = std::move(lease);
+    ++generation_;
+  }
   [[nodiscard]] const LeaseState& lease() const { return lease_; }
   [[nodiscard]] NodeId self() const { return self_; }
   /// Whether this node's lease does not cover its leadership of the partition.
@@ -101,6 +108,7 @@ class MetadataView {
   const NodeId self_;
   const Settings& node_settings_;
   Settings effective_;
+  std::size_t fetch_bytes_max_ = 0;
   Racks racks_;
   controller::ImagePtr image_;
   controller::ImagePtr previous_;  // which topic_changes_ points into
@@ -112,6 +120,7 @@ class MetadataView {
   std::map<ShardIndex, std::set<TopicPartitionId>> offline_;  // by the shard that said so
   RecentlyFenced recently_fenced_;
   LeaseState lease_;
+  std::uint64_t generation_ = 0;
   bool is_stepping_down_ = false;
   DiskSlowness disk_;
 };

@@ -29,6 +29,8 @@ enum class Bug {
   kDeletionNotAwaited,       // DeleteRecords is answered when only the leader has deleted
   kHandOverNotAwaited,       // a new leader starts before it has all of the old one's records
   kDeletionsNotMissed,       // a follower continues although it missed removed tombstones
+  kLogStartNotWatched,       // a new log start offset fires no watch
+  kChangeDuringReadLost,     // a fetch session ignores a change while it reads the partition
   kOldGenerationCommits,     // offset commits from an old generation are accepted
   kGroupsNotLoaded,          // a coordinator answers before it has read its partition
   kCommitToldTooEarly,       // an offset commit is answered before it is stored
@@ -132,6 +134,8 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kEndToldTooEarly, "end-told-too-early"},
     NamedBug{Bug::kIdleEndsNotTold, "idle-ends-not-told"},
     NamedBug{Bug::kLogStartNotFollowed, "log-start-not-followed"},
+    NamedBug{Bug::kLogStartNotWatched, "log-start-not-watched"},
+    NamedBug{Bug::kChangeDuringReadLost, "change-during-read-lost"},
     NamedBug{Bug::kDeletionNotAwaited, "deletion-not-awaited"},
     NamedBug{Bug::kHandOverNotAwaited, "hand-over-not-awaited"},
     NamedBug{Bug::kDeletionsNotMissed, "deletions-not-missed"},

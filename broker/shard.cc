@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <deque>
+#include <vector>
 
 #include "broker/authorizer.h"
 #include "broker/backup/backup_host.h"
@@ -25,6 +25,7 @@ namespace {
 /// Calls `action` with each item, and empties the list.
 template <class Item, class Action>
 void drain(std::vector<Item>& items, Action action) {
+  if (items.empty()) return;
   for (Item& item : items) action(item);
   items.clear();
 }
@@ -46,7 +47,7 @@ class Shard::Impl {
               std::chrono::milliseconds(
                   context_.config.settings->get_long("replica.lag.time.max.ms")),
               CompactionLimits::from(*context_.config.settings), context_.limits,
-              context_.config.record_memory),
+              context_.config.record_memory, context_.config.recent_batch_bytes),
         throttles_(context_.config.node_id, index, context_.config.shard_count,
                    *context_.config.settings),
         groups_(context_),
@@ -64,15 +65,18 @@ class Shard::Impl {
     action();
     drain_output();
     while (!mail_.empty()) {
-      ShardMessage message = std::move(mail_.front());
-      mail_.pop_front();
-      std::visit([this](auto& subject) { this->deliver(subject); }, message.body);
-      drain_output();
+      mail_.swap(delivering_);
+      drain(delivering_, [this](ShardMessage& message) {
+        deliver(message);
+        drain_output();
+      });
     }
     is_handling_ = false;
   }
 
-  void post(ShardMessage message) { mail_.push_back(std::move(message)); }
+  void deliver(ShardMessage& message) {
+    std::visit([this](auto& subject) { this->deliver(subject); }, message.body);
+  }
 
   void maybe_end_step_down() {
     if (!steps_down_until_ || context_.now.mono < *steps_down_until_) return;
@@ -167,6 +171,9 @@ class Shard::Impl {
     const auto* const done = std::get_if<ColdDone>(&message);
     if (done != nullptr && owner_of_token(done->job_id) == TokenOwner::kTier)
       return tiers_.on_io_done(done->job_id);
+    auto* const fired = std::get_if<WatchFired>(&message);
+    if (fired != nullptr && owner_of_token(fired->token) == TokenOwner::kClientRequests)
+      return dispatcher_.on_watch_fired(*fired);
     if (!deliver_response(message)) host_.on_message(std::move(message));
   }
   void deliver(GroupCoordinatorMessage& message) {
@@ -397,7 +404,7 @@ class Shard::Impl {
     send(shard_of(id, context_.config.shard_count), {ReplicaMessages{to, {std::move(message)}}});
   }
 
-  void send(ShardIndex to, ShardMessage message) {
+  void send(ShardIndex to, ShardMessage&& message) {
     if (to == context_.index) {
       mail_.push_back(std::move(message));
     } else {
@@ -416,7 +423,8 @@ class Shard::Impl {
   ShareHost shares_;
   TierHost tiers_{context_, host_};
   BackupHost backups_{tiers_.context(), groups_};
-  std::deque<ShardMessage> mail_;
+  std::vector<ShardMessage> mail_;
+  std::vector<ShardMessage> delivering_;  // the earlier mail
   bool is_handling_ = false;
   LeaseTracker lease_;
   std::optional<MonotonicTime> steps_down_until_;
@@ -436,7 +444,7 @@ void Shard::on_connection_closed(Now now, ConnectionId connection) {
 }
 
 void Shard::on_message(Now now, ShardMessage message) {
-  impl_->handle(now, [&] { impl_->post(std::move(message)); });
+  impl_->handle(now, [&] { impl_->deliver(message); });
 }
 
 void Shard::on_tick(Now now) {

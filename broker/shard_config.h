@@ -69,6 +69,8 @@ struct ShardConfig {
   std::function<void(const ZoneTrafficTables&)> add_zone_traffic = nullptr;
   std::function<ZoneTrafficTables()> zone_traffic = nullptr;
   std::optional<TierMemory> tier{};  // not set: the node has no bucket
+  /// The size of the shard's RecentBatches.
+  std::size_t recent_batch_bytes = 0;
 };
 
 /// Counted since the start, by topic name where it says so. Read by node for /metrics.

@@ -57,6 +57,8 @@ if(MILLRACE_SANITIZER)
 elseif(CMAKE_BUILD_TYPE STREQUAL Debug)
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
 else()
+  # With -fPIC alone, g++ inlines no global function, because a shared library might replace it.
+  add_compile_options(-fno-semantic-interposition)
   add_compile_options(-fstack-protector-strong)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
     # Plain char is unsigned there; the tests run where it is signed.

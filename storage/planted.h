@@ -18,6 +18,7 @@ enum class Bug {
   kOutdatedScrubBelieved,  // a segment that was deleted or replaced meanwhile counts as damaged
   kBatchCrcUnchecked,      // a read does not compare a batch with its CRC
   kSumUnchecked,           // ... nor its header with its sum
+  kRecentBatchesKept,      // truncated batches are still read from memory
 };
 
 struct NamedBug {
@@ -34,6 +35,7 @@ inline constexpr std::array kBugs{
     NamedBug{Bug::kOutdatedScrubBelieved, "outdated-scrub-believed"},
     NamedBug{Bug::kBatchCrcUnchecked, "batch-crc-unchecked"},
     NamedBug{Bug::kSumUnchecked, "sum-unchecked"},
+    NamedBug{Bug::kRecentBatchesKept, "recent-batches-kept"},
 };
 
 #ifdef MILLRACE_PLANTED_BUGS

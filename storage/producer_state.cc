@@ -130,7 +130,8 @@ void ProducerState::enlist(ProducerId producer, const ProducerEntry& entry) {
   if (entry.is_in_transaction()) {
     open_.emplace(entry.open_from, producer);
   } else {
-    idle_set_of(entry).insert(idle_key(producer, entry));
+    std::set<IdleProducer>& idle = idle_set_of(entry);
+    idle.insert(idle.end(), idle_key(producer, entry));
   }
 }
 
@@ -150,7 +151,6 @@ std::optional<ProducerEntry> ProducerState::update(
   entry.epoch = header.producer_epoch;
   if (has_sequence(header)) {
     if (entry.batches.size() == kBatchesRemembered) entry.batches.erase(entry.batches.begin());
-    if (!entry.batches.empty()) entry.batches.reserve(kBatchesRemembered);
     entry.batches.push_back({last_sequence_of(header), header.last_offset(),
                              header.last_offset_delta, header.max_timestamp});
   }
@@ -220,7 +220,6 @@ void ProducerState::recall(const kafka::BatchHeader& header) {
   auto& batches = found->second.batches;
   if (batches.empty() || header.last_offset() >= batches.back().last_offset) return;
   if (batches.size() == kBatchesRemembered) batches.erase(batches.begin());
-  batches.reserve(kBatchesRemembered);
   batches.insert(std::prev(batches.end()), {last_sequence_of(header), header.last_offset(),
                                             header.last_offset_delta, header.max_timestamp});
 }
@@ -235,7 +234,7 @@ void ProducerState::expire(TimestampMs now, std::int64_t expiry_ms) {
 void ProducerState::forget_transactions_below(Offset offset) {
   for (auto next = open_.begin(); next != open_.end() && next->first < offset;) {
     const auto producer = producers_.find((next++)->second);
-    const std::vector<ProducerBatch>& batches = producer->second.batches;
+    const auto& batches = producer->second.batches;
     if (batches.empty() || batches.back().last_offset < offset) forget(producer);
   }
 }

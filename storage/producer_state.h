@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -43,7 +45,7 @@ struct ProducerBatch {
 /// One producer in one partition. Oldest batch first.
 struct ProducerEntry {
   ProducerEpoch epoch;
-  std::vector<ProducerBatch> batches;
+  absl::InlinedVector<ProducerBatch, kBatchesRemembered> batches;
   TimestampMs last_seen;                           // wall time of its last append, for expiry
   LeaderEpoch coordinator_epoch = kNoLeaderEpoch;  // of its last marker
   Offset last_marker = kNoOffset;                  // not known after a restart

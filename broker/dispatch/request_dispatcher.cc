@@ -85,6 +85,7 @@ void RequestDispatcher::on_connection_closed(ConnectionId connection) {
   handlers_.clients().on_connection_closed(connection);
   for (const Token token : handlers_.pending().on_connection_closed(connection))
     handlers_.producer_ids().cancel(token);
+  handlers_.fetch_sessions().on_connection_closed(connection);
   if (handlers_.share_connections().erase(connection) > 0)
     shard_.output.send(kShareSessionShard, ShareConnectionClosed{{shard_.index, connection}});
 }
@@ -140,8 +141,10 @@ void RequestDispatcher::close_revoked_sessions() {
 }
 
 void RequestDispatcher::finish_event() {
-  shard_.output.password_check = handlers_.clients().password_checks().take_next();
-  shard_.output.record_check = handlers_.record_checks().take_next();
+  if (auto check = handlers_.clients().password_checks().take_next())
+    shard_.output.password_check = std::move(check);
+  if (auto check = handlers_.record_checks().take_next())
+    shard_.output.record_check = std::move(check);
   for (AuditReport& report : handlers_.audit().take())
     shard_.output.reports.emplace_back(std::move(report));
 }

@@ -21,6 +21,9 @@ class RequestDispatcher {
   void on_response(Token token, AnyResponse response) {
     handlers_.pending().on_response(token, response);
   }
+  void on_watch_fired(WatchFired& fired) {
+    on_response(handlers_.fetch_sessions().on_watch_fired(fired), AnyResponse::of(fired));
+  }
   void on_command_done(CommandDone& done);
   void on_password_checked(PasswordChecked& checked);
   bool try_admit_handshake() { return handlers_.clients().password_checks().try_admit_handshake(); }

@@ -2,121 +2,154 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include "broker/limits.h"
 
 namespace millrace::broker {
 
-void FetchSession::put(const SessionPartition& partition) {
-  const auto found = index_.find(partition.key);
-  if (found == index_.end()) {
-    partitions_.push_back(partition);
-    index_.emplace(partition.key, std::prev(partitions_.end()));
-    return;
+FetchSession& SessionCache::create(std::uint64_t token, std::uint64_t request) {
+  const auto [entry, is_new] = entries_.try_emplace(token, token);
+  CHECK(is_new);
+  entry->second.request = request;
+  return entry->second.session;
+}
+
+std::int32_t SessionCache::try_keep(FetchSession& session, bool uses_topic_ids, MonotonicTime now) {
+  std::uint64_t id = 0;
+  while (id == 0 || by_id_.entries.contains(id)) id = random_.below(INT32_MAX) + 1;
+  Entry& entry = entry_of(session);
+  entry.uses_topic_ids = uses_topic_ids;
+  return try_add(entry, by_id_, id, now) ? static_cast<std::int32_t>(id) : 0;
+}
+
+bool SessionCache::try_keep_for(FetchSession& session, ConnectionId connection, MonotonicTime now) {
+  return !by_connection_.entries.contains(connection.value()) &&
+         try_add(entry_of(session), by_connection_, connection.value(), now);
+}
+
+bool SessionCache::try_add(Entry& entry, Pool& pool, std::uint64_t key, MonotonicTime now) {
+  const std::size_t partitions = entry.session.size();
+  if (partitions > partitions_max_) return false;
+  while (pool.entries.size() >= sessions_max_ ||
+         pool.partition_count + partitions > partitions_max_) {
+    Entry& oldest = *pool.by_last_use.front();
+    if (oldest.last_used > now - kFetchSessionIdle) return false;
+    close(oldest);
+    ++pool.evictions;
   }
-  SessionPartition& known = *found->second;
-  known.fetch_offset = partition.fetch_offset;
-  known.current_leader_epoch = partition.current_leader_epoch;
-  known.last_fetched_epoch = partition.last_fetched_epoch;
-  known.max_bytes = partition.max_bytes;
-}
-
-void FetchSession::remove(const SessionKey& key) {
-  const auto found = index_.find(key);
-  if (found == index_.end()) return;
-  partitions_.erase(found->second);
-  index_.erase(found);
-}
-
-bool FetchSession::note_answer(const SessionKey& key, Offset high_watermark, Offset log_start,
-                               bool has_error, bool has_records) {
-  const auto found = index_.find(key);
-  if (found == index_.end()) return true;
-  SessionPartition& partition = *found->second;
-  const bool is_new =
-      partition.high_watermark != high_watermark || partition.log_start != log_start;
-  // After an error the next good answer is news, whatever it says.
-  partition.high_watermark = has_error ? kNoOffset : high_watermark;
-  partition.log_start = has_error ? kNoOffset : log_start;
-  if (has_records) partitions_.splice(partitions_.end(), partitions_, found->second);
-  return is_new || has_error || has_records;
-}
-
-FetchSession* SessionCache::open(bool uses_topic_ids,
-                                 const std::vector<SessionPartition>& partitions, MonotonicTime now,
-                                 MonotonicTime idle_since) {
-  if (!make_room(partitions.size(), idle_since)) return nullptr;
-  std::int32_t id = 0;
-  while (id == 0 || sessions_.contains(id)) {
-    id = static_cast<std::int32_t>(random_.below(INT32_MAX)) + 1;
-  }
-  auto session = std::make_unique<FetchSession>(id, uses_topic_ids);
-  session->last_used_ = now;
-  for (const SessionPartition& partition : partitions) session->put(partition);
-  partition_count_ += session->size();
-  return (sessions_[id] = std::move(session)).get();
-}
-
-bool SessionCache::make_room(std::size_t partitions, MonotonicTime idle_since) {
-  while (sessions_.size() >= sessions_max_ || partition_count_ + partitions > partitions_max_) {
-    const auto oldest = std::min_element(
-        sessions_.begin(), sessions_.end(),
-        [](const auto& a, const auto& b) { return a.second->last_used_ < b.second->last_used_; });
-    if (oldest == sessions_.end() || oldest->second->last_used_ > idle_since) return false;
-    close(oldest->first);
-    ++evictions_;
-  }
+  pool.entries.emplace(key, &entry);
+  pool.partition_count += partitions;
+  entry.pool = &pool;
+  entry.key = key;
+  entry.place = pool.by_last_use.insert(pool.by_last_use.end(), &entry);
+  entry.partition_count = partitions;
+  entry.last_used = now;
   return true;
 }
 
+SessionCache::Entry* SessionCache::find(const Pool& pool, std::uint64_t key) {
+  const auto found = pool.entries.find(key);
+  return found == pool.entries.end() ? nullptr : found->second;
+}
+
+void SessionCache::use(Entry& entry, std::uint64_t request, MonotonicTime now) {
+  entry.request = request;
+  entry.last_used = now;
+  std::list<Entry*>& order = entry.pool->by_last_use;
+  order.splice(order.end(), order, entry.place);
+}
+
 Result<FetchSession*> SessionCache::resume(std::int32_t id, std::int32_t epoch, bool uses_topic_ids,
-                                           MonotonicTime now) {
-  FetchSession* const session = find(id);
-  if (session == nullptr) {
+                                           std::uint64_t request, MonotonicTime now) {
+  Entry* const entry = find(by_id_, static_cast<std::uint32_t>(id));
+  if (entry == nullptr)
     return fail(ErrorCode::kFetchSessionIdNotFound, fmt::format("no fetch session {}", id));
-  }
-  if (session->uses_topic_ids_ != uses_topic_ids) {
+  if (entry->uses_topic_ids != uses_topic_ids) {
     return fail(ErrorCode::kFetchSessionTopicIdError,
                 "a session cannot change between topic names and topic ids");
   }
-  if (session->next_epoch_ != epoch) {
+  if (entry->next_epoch != epoch) {
     return fail(ErrorCode::kInvalidFetchSessionEpoch,
-                fmt::format("fetch session epoch {}, expected {}", epoch, session->next_epoch_));
+                fmt::format("fetch session epoch {}, expected {}", epoch, entry->next_epoch));
   }
-  session->next_epoch_ = epoch == INT32_MAX ? 1 : epoch + 1;
-  session->last_used_ = now;
-  return session;
+  if (entry->request != 0) {
+    return fail(ErrorCode::kInvalidFetchSessionEpoch,
+                "the previous request of the fetch session has no response yet");
+  }
+  entry->next_epoch = epoch == INT32_MAX ? 1 : epoch + 1;
+  use(*entry, request, now);
+  return &entry->session;
 }
 
-bool SessionCache::put(FetchSession& session, const SessionPartition& partition) {
-  partition_count_ -= session.size();
-  session.put(partition);
-  partition_count_ += session.size();
-  if (partition_count_ <= partitions_max_) return true;
-  close(session.id());
+FetchSession* SessionCache::resume_for(ConnectionId connection, std::uint64_t request,
+                                       MonotonicTime now) {
+  Entry* const entry = find(by_connection_, connection.value());
+  if (entry == nullptr || entry->request != 0) return nullptr;
+  use(*entry, request, now);
+  return &entry->session;
+}
+
+bool SessionCache::try_resize(FetchSession& session) {
+  Entry& entry = entry_of(session);
+  if (session.is_sparse()) {
+    cancel_watches(entry);
+    session.compact();
+  }
+  entry.pool->partition_count -= std::exchange(entry.partition_count, session.size());
+  entry.pool->partition_count += entry.partition_count;
+  if (entry.pool->partition_count <= partitions_max_) return true;
+  close(entry);
   return false;
 }
 
-void SessionCache::remove(FetchSession& session, const SessionKey& key) {
-  partition_count_ -= session.size();
-  session.remove(key);
-  partition_count_ += session.size();
-}
-
-FetchSession* SessionCache::find(std::int32_t id) {
-  const auto found = sessions_.find(id);
-  return found == sessions_.end() ? nullptr : found->second.get();
+void SessionCache::release(FetchSession& session) {
+  session.end_request();
+  Entry& entry = entry_of(session);
+  entry.request = 0;
+  if (entry.pool == nullptr || session.size() == 0) close(entry);
 }
 
 void SessionCache::close(std::int32_t id) {
-  const auto found = sessions_.find(id);
-  if (found == sessions_.end()) return;
-  partition_count_ -= found->second->size();
-  sessions_.erase(found);
+  if (Entry* const entry = find(by_id_, static_cast<std::uint32_t>(id))) close(*entry);
+}
+
+void SessionCache::on_connection_closed(ConnectionId connection) {
+  if (Entry* const entry = find(by_connection_, connection.value())) close(*entry);
+}
+
+void SessionCache::close(Entry& entry) {
+  if (Pool* const pool = std::exchange(entry.pool, nullptr)) {
+    pool->entries.erase(entry.key);
+    pool->by_last_use.erase(entry.place);
+    pool->partition_count -= entry.partition_count;
+  }
+  if (entry.request != 0) return;
+  cancel_watches(entry);
+  entries_.erase(entry.session.token());
+}
+
+void SessionCache::cancel_watches(Entry& entry) {
+  for (const ShardIndex owner : std::exchange(entry.owners, {}))
+    output_.send(owner, WatchCancel{{shard_, entry.session.token()}});
+}
+
+void SessionCache::add_owner(const FetchSession& session, ShardIndex owner) {
+  entry_of(session).owners.insert(owner);
+}
+
+std::uint64_t SessionCache::on_watch_fired(const WatchFired& fired) {
+  const auto found = entries_.find(fired.token);
+  if (found == entries_.end()) return 0;
+  found->second.session.on_changes(fired.changes);
+  return found->second.request;
+}
+
+bool SessionCache::is_kept(const FetchSession& session) const {
+  return entries_.at(session.token()).pool != nullptr;
 }
 
 std::string SessionCache::describe() const {
-  return fmt::format("{} fetch sessions of {} partitions, {} evicted", sessions_.size(),
-                     partition_count_, evictions_);
+  return fmt::format("{} fetch sessions of {} partitions, {} evicted, {} sessions of connections",
+                     size(), partition_count(), evictions(), by_connection_.entries.size());
 }
 
 }  // namespace millrace::broker

@@ -1,112 +1,112 @@
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/node_hash_map.h>
+
 #include <cstdint>
 #include <list>
-#include <map>
-#include <memory>
+#include <set>
 #include <string>
-#include <vector>
 
 #include "base/clock.h"
-#include "base/ids.h"
 #include "base/random.h"
 #include "base/result.h"
+#include "broker/fetch/fetch_session.h"
+#include "broker/shard_output.h"
 
-/// Fetch sessions (KIP-227): the broker remembers what a client fetches, so that each request names
-/// only what changed and each answer only what is new.
 namespace millrace::broker {
 
-/// A partition as the client of a session calls it: by name before Fetch 13, by id from there on.
-struct SessionKey {
-  std::string topic;
-  TopicId topic_id;
-  PartitionIndex partition;
-
-  friend auto operator<=>(const SessionKey&, const SessionKey&) = default;
-  friend bool operator==(const SessionKey&, const SessionKey&) = default;
-};
-
-struct SessionPartition {
-  SessionKey key;
-  // What the client asks for:
-  Offset fetch_offset;
-  LeaderEpoch current_leader_epoch = kNoLeaderEpoch;
-  LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;
-  std::int32_t max_bytes = 0;
-  // What it was told last:
-  Offset high_watermark = kNoOffset;
-  Offset log_start = kNoOffset;
-};
-
-/// One session. Its partitions stand in the order in which they are to be filled: who got records
-/// goes to the end, so that a response that is full does not starve the others.
-class FetchSession {
- public:
-  FetchSession(std::int32_t id, bool uses_topic_ids) : id_(id), uses_topic_ids_(uses_topic_ids) {}
-
-  [[nodiscard]] std::int32_t id() const { return id_; }
-  [[nodiscard]] bool uses_topic_ids() const { return uses_topic_ids_; }
-  [[nodiscard]] const std::list<SessionPartition>& partitions() const { return partitions_; }
-  [[nodiscard]] std::size_t size() const { return index_.size(); }
-
-  /// Adds, or changes what is asked for.
-  void put(const SessionPartition& partition);
-  void remove(const SessionKey& key);
-
-  /// What the answer to one partition says. True when the client has to be told: there is something
-  /// new. `has_records` moves the partition to the end.
-  bool note_answer(const SessionKey& key, Offset high_watermark, Offset log_start, bool has_error,
-                   bool has_records);
-
- private:
-  friend class SessionCache;
-
-  std::int32_t id_;
-  bool uses_topic_ids_;
-  std::int32_t next_epoch_ = 1;
-  MonotonicTime last_used_;
-  std::list<SessionPartition> partitions_;
-  std::map<SessionKey, std::list<SessionPartition>::iterator> index_;
-};
-
-/// The sessions of one shard, so many and no more. Owned by the HandlerContext. Nothing survives a
-/// crash: a client whose session is gone opens a new one.
+/// The fetch sessions of one shard. A session is kept between requests either under a session id
+/// (KIP-227), or, if the client uses none, for the client's connection. Each of the two kinds has
+/// the same limits. A session for which there is no room lasts for one request. Owned by the
+/// HandlerContext. Nothing survives a crash: a client whose session is gone opens a new one.
+///
+/// A request, named by its token, uses a session from create(), resume() or resume_for() until
+/// release(). The session stays valid for that time, even if it is closed.
 class SessionCache {
  public:
-  SessionCache(Random random, std::size_t sessions_max, std::size_t partitions_max)
-      : random_(random), sessions_max_(sessions_max), partitions_max_(partitions_max) {}
+  /// `output` outlives the cache.
+  SessionCache(ShardIndex shard, ShardOutput& output, Random random, std::size_t sessions_max,
+               std::size_t partitions_max)
+      : shard_(shard),
+        output_(output),
+        random_(random),
+        sessions_max_(sessions_max),
+        partitions_max_(partitions_max) {}
 
-  /// A new session, or null when there is no room even after the one that was silent longest has
-  /// gone; the client then fetches without. `idle_since`: who was not used after it may go.
-  FetchSession* open(bool uses_topic_ids, const std::vector<SessionPartition>& partitions,
-                     MonotonicTime now, MonotonicTime idle_since);
+  /// Returns an empty session, which is not kept yet. `token` is a new one for its watches.
+  FetchSession& create(std::uint64_t token, std::uint64_t request);
+  /// Keeps the session, and returns its id. Returns 0 if there is no room, even without the
+  /// sessions that were not used for kFetchSessionIdle.
+  std::int32_t try_keep(FetchSession& session, bool uses_topic_ids, MonotonicTime now);
+  bool try_keep_for(FetchSession& session, ConnectionId connection, MonotonicTime now);
 
-  /// The session that an incremental request continues. Errors: kFetchSessionIdNotFound,
+  /// Returns the session that an incremental request continues. Errors: kFetchSessionIdNotFound,
   /// kInvalidFetchSessionEpoch, kFetchSessionTopicIdError.
   Result<FetchSession*> resume(std::int32_t id, std::int32_t epoch, bool uses_topic_ids,
-                               MonotonicTime now);
-  /// Puts back what a request named. False, and the session is gone, when it grew too large.
-  bool put(FetchSession& session, const SessionPartition& partition);
-  void remove(FetchSession& session, const SessionKey& key);
+                               std::uint64_t request, MonotonicTime now);
+  /// Returns null if the connection has no session.
+  FetchSession* resume_for(ConnectionId connection, std::uint64_t request, MonotonicTime now);
+  /// To be called after partitions were added to a resumed session or removed from it. Returns
+  /// false and closes the session if it has grown too large.
+  bool try_resize(FetchSession& session);
+  void release(FetchSession& session);
 
-  /// Null when there is none.
-  FetchSession* find(std::int32_t id);
   void close(std::int32_t id);
+  void on_connection_closed(ConnectionId connection);
 
-  [[nodiscard]] std::size_t size() const { return sessions_.size(); }
-  [[nodiscard]] std::size_t partition_count() const { return partition_count_; }
-  [[nodiscard]] std::uint64_t evictions() const { return evictions_; }
+  /// Notes that `owner` has watches of the session, which its end has to cancel.
+  void add_owner(const FetchSession& session, ShardIndex owner);
+  /// Passes the changes to their session. Returns the request that uses it, or 0.
+  std::uint64_t on_watch_fired(const WatchFired& fired);
+
+  [[nodiscard]] bool is_kept(const FetchSession& session) const;
+  /// These three count the sessions that have an id.
+  [[nodiscard]] std::size_t size() const { return by_id_.entries.size(); }
+  [[nodiscard]] std::size_t partition_count() const { return by_id_.partition_count; }
+  [[nodiscard]] std::uint64_t evictions() const { return by_id_.evictions; }
   [[nodiscard]] std::string describe() const;
 
  private:
-  bool make_room(std::size_t partitions, MonotonicTime idle_since);
+  struct Entry;
+  /// The sessions of one kind.
+  struct Pool {
+    absl::flat_hash_map<std::uint64_t, Entry*> entries;  // by id or connection; never iterated
+    std::list<Entry*> by_last_use;
+    std::size_t partition_count = 0;
+    std::uint64_t evictions = 0;
+  };
+  struct Entry {
+    explicit Entry(std::uint64_t token) : session(token) {}
 
+    FetchSession session;
+    std::uint64_t request = 0;
+    std::set<ShardIndex> owners;
+    // The rest is valid while the session is kept.
+    Pool* pool = nullptr;
+    std::uint64_t key = 0;
+    std::list<Entry*>::iterator place;
+    std::size_t partition_count = 0;
+    MonotonicTime last_used;
+    std::int32_t next_epoch = 1;
+    bool uses_topic_ids = false;
+  };
+
+  Entry& entry_of(const FetchSession& session) { return entries_.at(session.token()); }
+  static Entry* find(const Pool& pool, std::uint64_t key);
+  bool try_add(Entry& entry, Pool& pool, std::uint64_t key, MonotonicTime now);
+  static void use(Entry& entry, std::uint64_t request, MonotonicTime now);
+  void close(Entry& entry);
+  void cancel_watches(Entry& entry);
+
+  const ShardIndex shard_;
+  ShardOutput& output_;
   Random random_;
   const std::size_t sessions_max_;
   const std::size_t partitions_max_;
-  std::map<std::int32_t, std::unique_ptr<FetchSession>> sessions_;
-  std::size_t partition_count_ = 0;
-  std::uint64_t evictions_ = 0;
+  absl::node_hash_map<std::uint64_t, Entry> entries_;  // by token; never iterated
+  Pool by_id_;
+  Pool by_connection_;
 };
 
 }  // namespace millrace::broker

@@ -11,7 +11,7 @@ struct FetchCall {
   MonotonicTime deadline;
   std::size_t bytes_max = 0;  // 0: the response must have no records
 };
-using ServeFetch = void (*)(HandlerContext&, FetchCall);
+using ServeFetch = void (*)(HandlerContext&, FetchCall&&);
 
 /// Sets `bytes_max` and calls `serve`, as soon as the client's quota allows records, or else at the
 /// deadline. kafka-go reconnects after an earlier response without records, and would lose its

@@ -13,8 +13,7 @@ namespace millrace::broker {
 /// ClientQuota::admit_fetch().
 inline std::size_t admit_fetch(HandlerContext& context, const Call& call,
                                Duration delay_max = Duration::max()) {
-  const auto bytes_max =
-      static_cast<std::size_t>(context.metadata().settings().get_long("fetch.max.bytes"));
+  const std::size_t bytes_max = context.metadata().fetch_bytes_max();
   ClientQuota* const quota = call.context.quota;
   return quota == nullptr ? bytes_max
                           : std::min(bytes_max, quota->admit_fetch(context.now().mono, delay_max));

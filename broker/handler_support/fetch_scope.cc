@@ -14,19 +14,58 @@ constexpr std::int32_t kInitialEpoch = 0;  // a new session
 constexpr std::int16_t kFirstFetchWithZstd = 10;
 constexpr std::int16_t kFirstWithIds = 13;
 
-std::vector<SessionPartition> named(const FetchRequest& request) {
-  std::vector<SessionPartition> partitions;
-  for (const auto& topic : request.topics) {
-    for (const auto& partition : topic.partitions) {
-      SessionPartition& one = partitions.emplace_back();
-      one.key = {topic.topic, topic.topic_id, partition.partition};
-      one.fetch_offset = partition.fetch_offset;
-      one.current_leader_epoch = partition.current_leader_epoch;
-      one.last_fetched_epoch = partition.last_fetched_epoch;
-      one.max_bytes = partition.partition_max_bytes;
+void put_partitions(FetchSession& session, const FetchRequest& request) {
+  for (const auto& named : request.topics) {
+    if (named.partitions.empty()) continue;
+    auto& topic = session.topic({named.topic, named.topic_id});
+    for (const auto& each : named.partitions) {
+      session.put(topic, each.partition,
+                  {each.fetch_offset, each.current_leader_epoch, each.last_fetched_epoch},
+                  each.partition_max_bytes);
     }
   }
-  return partitions;
+}
+
+FetchScope open_session(HandlerContext& context, const Call& call, Token token,
+                        const FetchRequest& request, bool may_wait) {
+  SessionCache& cache = context.fetch_sessions();
+  const MonotonicTime now = context.now().mono;
+  if (request.session_id != 0) cache.close(request.session_id);
+  const bool wants_id = request.session_epoch == kInitialEpoch;
+  FetchSession* const resumed =
+      may_wait && !wants_id ? cache.resume_for(call.id.connection, token, now) : nullptr;
+  FetchSession& session =
+      resumed != nullptr ? *resumed : cache.create(context.pending().next_token(), token);
+  session.begin_full_request();
+  put_partitions(session, request);
+  session.end_full_request();
+
+  FetchScope scope{.session = &session};
+  if (resumed != nullptr) {
+    cache.try_resize(session);  // a closed session still serves this request
+  } else if (session.size() > 0 && wants_id) {
+    scope.session_id = cache.try_keep(session, call.version >= kFirstWithIds, now);
+  } else if (session.size() > 0 && may_wait) {
+    cache.try_keep_for(session, call.id.connection, now);
+  }
+  return scope;
+}
+
+FetchScope continue_session(HandlerContext& context, const Call& call, Token token,
+                            const FetchRequest& request) {
+  SessionCache& cache = context.fetch_sessions();
+  const auto resumed = cache.resume(request.session_id, request.session_epoch,
+                                    call.version >= kFirstWithIds, token, context.now().mono);
+  if (!resumed) return {.error = to_kafka(resumed.error().code)};
+  FetchSession& session = **resumed;
+  for (const auto& topic : request.forgotten_topics_data) {
+    const TopicKey key{topic.topic, topic.topic_id};
+    for (const PartitionIndex partition : topic.partitions) session.remove(key, partition);
+  }
+  put_partitions(session, request);
+  if (cache.try_resize(session)) return {.session_id = request.session_id, .session = &session};
+  cache.release(session);
+  return {.error = KafkaError::kFetchSessionIdNotFound};  // the client starts from scratch
 }
 
 /// Looks up the topic of a fetched partition, by topic id if `by_id` is set and otherwise by name.
@@ -35,13 +74,13 @@ std::vector<SessionPartition> named(const FetchRequest& request) {
 const controller::Topic* find_topic(HandlerContext& context, const Access& access, bool by_id,
                                     FetchSlot& slot) {
   const auto& image = context.metadata().image();
-  const SessionKey& key = slot.asked.key;
-  const controller::Topic* const topic = by_id ? image.topic(key.topic_id) : image.topic(key.topic);
+  const TopicKey& key = slot.topic->first;
+  const controller::Topic* const topic = by_id ? image.topic(key.id) : image.topic(key.name);
   if (by_id && topic == nullptr) {
     slot.refusal = KafkaError::kUnknownTopicId;
     return nullptr;
   }
-  if (!access.topic(Operation::kRead, topic != nullptr ? topic->name : key.topic)) {
+  if (!access.topic(Operation::kRead, topic != nullptr ? topic->name : key.name)) {
     slot.refusal = KafkaError::kTopicAuthorizationFailed;
     return nullptr;
   }
@@ -49,87 +88,43 @@ const controller::Topic* find_topic(HandlerContext& context, const Access& acces
   return topic;
 }
 
-FetchSlot make_slot(HandlerContext& context, const Access& access, std::int16_t version,
-                    SessionPartition asked) {
-  FetchSlot slot;
-  slot.asked = std::move(asked);
+}  // namespace
+
+FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call, Token token,
+                               const FetchRequest& request, bool may_wait) {
+  const bool is_full =
+      request.session_epoch == kFinalEpoch || request.session_epoch == kInitialEpoch;
+  const FetchScope scope = is_full ? open_session(context, call, token, request, may_wait)
+                                   : continue_session(context, call, token, request);
+  if (scope.session == nullptr || scope.session->size() > 0) return scope;
+  context.fetch_sessions().release(*scope.session);  // a session ends with its last partition
+  return {};
+}
+
+void resolve_slot(HandlerContext& context, const Call& call, FetchSlot& slot) {
+  slot.id = {};
+  slot.refusal = KafkaError::kNone;
+  slot.nearer = kNoNode;
   const controller::Topic* const topic =
-      find_topic(context, access, version >= kFirstWithIds, slot);
-  if (topic == nullptr) return slot;
-  const std::int32_t index = slot.asked.key.partition.value();
-  if (index < 0 || static_cast<std::size_t>(index) >= topic->partitions.size()) {
-    slot.refusal = KafkaError::kUnknownTopicOrPartition;
-    return slot;
+      find_topic(context, context.access(call), call.version >= kFirstWithIds, slot);
+  SessionTopic& resolved = slot.topic->second;
+  if (topic == nullptr) {
+    resolved.name.clear();
+    return;
   }
-  slot.topic_name = topic->name;
-  slot.id = {topic->id, slot.asked.key.partition};
-  if (version < kFirstFetchWithZstd) {
+  resolved.name = topic->name;
+  resolved.counters = &context.topic_counters(topic->name);
+  if (slot.partition.value() < 0 ||
+      std::cmp_greater_equal(slot.partition.value(), topic->partitions.size())) {
+    slot.refusal = KafkaError::kUnknownTopicOrPartition;
+    return;
+  }
+  slot.id = {topic->id, slot.partition};
+  if (call.version < kFirstFetchWithZstd) {
     const auto& target = context.metadata().traits(*topic).compression;
     if (target && target->codec == kafka::Compression::kZstd)
       slot.refusal = KafkaError::kUnsupportedCompressionType;
   }
-  return slot;
-}
-
-/// Applies an incremental Fetch request to its fetch session, and returns the session. Returns null
-/// and sets `scope.error` if the session cannot be resumed or has grown too large. If the request
-/// removes the last partition, closes the session and returns null without an error.
-FetchSession* continue_session(HandlerContext& context, const Call& call,
-                               const FetchRequest& request, FetchScope& scope) {
-  SessionCache& cache = context.fetch_sessions();
-  auto resumed = cache.resume(request.session_id, request.session_epoch,
-                              call.version >= kFirstWithIds, context.now().mono);
-  if (!resumed) {
-    scope.error = to_kafka(resumed.error().code);
-    return nullptr;
-  }
-  FetchSession* const session = *resumed;
-  for (const auto& topic : request.forgotten_topics_data) {
-    for (const PartitionIndex partition : topic.partitions) {
-      cache.remove(*session, {topic.topic, topic.topic_id, partition});
-    }
-  }
-  for (const SessionPartition& partition : named(request)) {
-    if (!cache.put(*session, partition)) {
-      scope.error = KafkaError::kFetchSessionIdNotFound;  // too large: begin anew, without
-      return nullptr;
-    }
-  }
-  if (session->size() == 0) {
-    cache.close(session->id());
-    return nullptr;
-  }
-  scope.session_id = session->id();
-  scope.is_incremental = true;
-  return session;
-}
-
-}  // namespace
-
-FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call,
-                               const FetchRequest& request) {
-  FetchScope scope;
-  std::vector<SessionPartition> partitions;
-  const bool by_id = call.version >= kFirstWithIds;
-  const bool is_full =
-      request.session_epoch == kFinalEpoch || request.session_epoch == kInitialEpoch;
-  if (is_full) {
-    partitions = named(request);
-    context.fetch_sessions().close(request.session_id);
-    if (request.session_epoch == kInitialEpoch && !partitions.empty()) {
-      const FetchSession* const session = context.fetch_sessions().open(
-          by_id, partitions, context.now().mono, context.now().mono - kFetchSessionIdle);
-      if (session != nullptr) scope.session_id = session->id();
-    }
-  } else if (const FetchSession* const session = continue_session(context, call, request, scope)) {
-    partitions = {session->partitions().begin(), session->partitions().end()};
-  }
-  const Access access = context.access(call);
-  scope.slots.reserve(partitions.size());
-  for (SessionPartition& partition : partitions) {
-    scope.slots.push_back(make_slot(context, access, call.version, std::move(partition)));
-  }
-  return scope;
 }
 
 }  // namespace millrace::broker

@@ -50,25 +50,23 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   return consumer;
 }
 
-void choose_replicas(const MetadataView& metadata, const Call& call,
-                     const ConsumerLocation& consumer, FetchScope& scope) {
-  if (!consumer.may_read_follower()) return;
+void choose_replica(const MetadataView& metadata, const Call& call,
+                    const ConsumerLocation& consumer, FetchSlot& slot) {
+  if (!consumer.may_read_follower() || slot.refusal != kafka::KafkaError::kNone) return;
   const NodeId self = metadata.self();
-  for (FetchSlot& slot : scope.slots) {
-    const auto* state = metadata.image().partition(slot.id);
-    if (slot.refusal != kafka::KafkaError::kNone || state == nullptr) continue;
-    if (state->leader == self) {
-      if (!consumer.may_be_redirected) continue;
+  const auto* state = metadata.image().partition(slot.id);
+  if (state == nullptr) return;
+  if (state->leader == self) {
+    if (consumer.may_be_redirected)
       slot.nearer = replica_in_rack(metadata, call, consumer.rack, *state);
-      continue;
-    }
-    // Without a leader epoch, the consumer may take this node for the leader.
-    const bool is_intended =
-        !consumer.rack.empty() || slot.asked.current_leader_epoch != kNoLeaderEpoch;
-    if (!is_intended || !controller::contains(state->isr, self) ||
-        metadata.lease().doubts(state->leader) || controller::is_demoted(metadata.image(), self))
-      slot.refusal = kafka::KafkaError::kNotLeaderOrFollower;
+    return;
   }
+  // Without a leader epoch, the consumer may take this node for the leader.
+  const bool is_intended =
+      !consumer.rack.empty() || slot.position.current_leader_epoch != kNoLeaderEpoch;
+  if (!is_intended || !controller::contains(state->isr, self) ||
+      metadata.lease().doubts(state->leader) || controller::is_demoted(metadata.image(), self))
+    slot.refusal = kafka::KafkaError::kNotLeaderOrFollower;
 }
 
 bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot,
@@ -76,7 +74,7 @@ bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot
   if (error != kafka::KafkaError::kNotLeaderOrFollower) return false;
   const auto* const state = metadata.image().partition(slot.id);
   return state != nullptr && state->leader != metadata.self() &&
-         state->leader_epoch == slot.asked.current_leader_epoch;
+         state->leader_epoch == slot.position.current_leader_epoch;
 }
 
 }  // namespace millrace::broker

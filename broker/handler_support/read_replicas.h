@@ -1,6 +1,6 @@
 #pragma once
 
-#include "broker/handler_support/fetch_scope.h"
+#include "broker/fetch/fetch_session.h"
 #include "broker/requests/handler_context.h"
 
 namespace millrace::broker {
@@ -23,11 +23,11 @@ struct ConsumerLocation {
 ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
                                  const std::string& client_rack);
 
-/// A leader sets each slot's `nearer` to an in-sync replica in the consumer's rack. A follower
+/// A leader sets the slot's `nearer` to an in-sync replica in the consumer's rack. A follower
 /// that is demoted or outside the ISR rejects the partition with NOT_LEADER_OR_FOLLOWER, so that
 /// the consumer returns to the leader.
-void choose_replicas(const MetadataView& metadata, const Call& call,
-                     const ConsumerLocation& consumer, FetchScope& scope);
+void choose_replica(const MetadataView& metadata, const Call& call,
+                    const ConsumerLocation& consumer, FetchSlot& slot);
 
 /// Whether this node, which a consumer with the current leader epoch knows as a follower, has
 /// rejected the partition.

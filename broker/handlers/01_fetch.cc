@@ -1,21 +1,20 @@
 #include "broker/handlers/01_fetch.h"
 
 #include <algorithm>
-#include <numeric>
 #include <set>
 
-#include "broker/handler_support/client_traffic.h"
 #include "broker/handler_support/disconnects.h"
 #include "broker/handler_support/fetch_admission.h"
 #include "broker/handler_support/fetch_quota.h"
+#include "broker/handler_support/fetch_response.h"
 #include "broker/handler_support/fetch_scope.h"
 #include "broker/handler_support/leader_hints.h"
 #include "broker/handler_support/read_replicas.h"
 #include "broker/limits.h"
 #include "broker/requests/error_map.h"
 
-/// Fetch: asks the owners of the partitions for what they have; with too little, watches them until
-/// they grow or the client's patience ends, and asks again.
+/// Fetch: reads the partitions of the request's session that are not idle. With too few bytes, it
+/// waits until the session's watches report enough changes or the max wait ends, and reads again.
 namespace millrace::broker {
 
 namespace {
@@ -25,9 +24,6 @@ using kafka::FetchResponse;
 using kafka::KafkaError;
 
 constexpr std::int8_t kReadCommitted = 1;
-/// With several owners none of them sees the whole growth. Each tells of its own at this part of an
-/// even share, so that at most that part of min.bytes is overlooked.
-constexpr std::uint64_t kGrowthParts = 4;
 constexpr Duration kLeasePollInterval = std::chrono::milliseconds(100);
 
 /// What counts towards min.bytes. A consumer that ignores an empty batch fetches the same offset
@@ -62,154 +58,209 @@ class DelayedFetchResponse final : public PendingRequest {
   const bool closes_connection_;
 };
 
-/// States: kReading until every owner has answered; then answered, or kWaiting until a watch fires
-/// (back to kReading) or the deadline comes (answered, after one more reading where something may
-/// have been overlooked). kAwaitingLease ends with another reading too.
+/// A replica of Kafka's own protocol: ours replicate between nodes, on another port.
+bool is_follower(const FetchRequest& request) {
+  return request.replica_id >= NodeId(0) || request.replica_state.replica_id >= NodeId(0);
+}
+
+/// States: kReading until every owner has responded. The fetch then replies, or is kWaiting until
+/// the watches have reported enough changes (back to kReading) or the deadline comes.
+/// kAwaitingLease ends with another read too. The fetch uses its session until it has replied.
 class PendingFetch final : public PendingRequest {
  public:
-  PendingFetch(Call call, Token token, const FetchRequest& request, FetchScope scope,
-               ConsumerLocation consumer, std::size_t bytes_max, MonotonicTime deadline)
-      : PendingRequest(std::move(call)),
+  PendingFetch(HandlerContext& context, FetchCall&& fetch, Token token, FetchScope scope)
+      : PendingRequest(std::move(fetch.call)),
         token_(token),
-        deadline_(deadline),
-        scope_(std::move(scope)),
-        responses_(scope_.slots.size()),
-        bytes_max_(std::min<std::size_t>(bytes_max,
-                                         static_cast<std::size_t>(std::max(0, request.max_bytes)))),
+        deadline_(fetch.deadline),
+        scope_(scope),
+        session_(*scope.session),
+        bytes_max_(std::min<std::size_t>(
+            fetch.bytes_max, static_cast<std::size_t>(std::max(0, fetch.request.max_bytes)))),
         bytes_min_(std::min<std::uint64_t>(
-            bytes_max_, static_cast<std::uint64_t>(std::max(0, request.min_bytes)))),
-        is_above_quota_(bytes_max == 0),
-        has_small_client_limit_(std::cmp_less_equal(request.max_bytes, kFetchResponseBytes)),
-        read_committed_(request.isolation_level == kReadCommitted),
-        consumer_(std::move(consumer)) {}
+            bytes_max_, static_cast<std::uint64_t>(std::max(0, fetch.request.min_bytes)))),
+        is_above_quota_(fetch.bytes_max == 0),
+        has_small_client_limit_(std::cmp_less_equal(fetch.request.max_bytes, kFetchResponseBytes)),
+        read_committed_(fetch.request.isolation_level == kReadCommitted),
+        consumer_(locate_consumer(context, call_, fetch.request.rack_id)) {}
 
-  /// Begins to read. True when there is nobody to ask.
-  bool read(HandlerContext& context) {
-    state_ = State::kReading;
-    set_charge({context.config().fetch_memory, scope_.slots.size() * kFetchStateBytes});
-    std::map<ShardIndex, ShardFetchRequest> asks;
-    std::optional<ShardIndex> first_owner;
-    for (const std::size_t slot : order()) {
-      const FetchSlot& one = scope_.slots[slot];
-      if (one.refusal != KafkaError::kNone) continue;
-      const ShardIndex owner = context.owner_of(one.id);
-      if (!first_owner) first_owner = owner;
-      if (withheld_ && owner != *first_owner) continue;
-      responses_[slot] = {};
-      PartitionFetch part;
-      part.slot = static_cast<std::uint32_t>(slot);
-      part.id = one.id;
-      part.current_leader_epoch = one.asked.current_leader_epoch;
-      part.last_fetched_epoch = one.asked.last_fetched_epoch;
-      part.offset = one.asked.fetch_offset;
-      part.max_bytes = static_cast<std::size_t>(std::max(0, one.asked.max_bytes));
-      part.is_redirected = one.nearer != kNoNode;
-      asks[owner].parts.push_back(part);
+  /// Returns true if the fetch has replied already.
+  bool start(HandlerContext& context) {
+    session_.set_terms({context.metadata().generation(), call_.id.connection,
+                        call_.context.principal, consumer_.rack, bytes_min_, call_.version,
+                        read_committed_, consumer_.has_client_rack, consumer_.is_known_client},
+                       context.now().mono);
+    const bool may_wait = bytes_min_ > 0 && context.now().mono < deadline_;
+    // The report of an acknowledged record may still be on its way from another shard.
+    if (!may_wait) session_.activate_all();
+    needs_watches_ = may_wait || context.fetch_sessions().is_kept(session_);
+    select_slots();
+    for (const SlotRead& read : reads_) {
+      FetchSlot& slot = session_.slot(read.index);
+      resolve_slot(context, call_, slot);
+      if (scope_.error != KafkaError::kNone) slot.refusal = scope_.error;
+      choose_replica(context.metadata(), call_, consumer_, slot);
     }
-    outstanding_ = asks.size();
-    if (!withheld_) owners_ = outstanding_;
-    for (auto& [shard, ask] : asks) {
-      ask.reply_to = context.reply_address(token_);
-      ask.max_bytes = std::max<std::size_t>(1, answer_bytes_max() / owners_);
-      // One batch goes into an answer whatever its size, or it could never be read.
-      ask.first_batch_bytes_max =
-          shard == *first_owner && !is_above_quota_ ? SIZE_MAX : bytes_max_ / owners_;
-      ask.read_committed = read_committed_;
-      ask.from_follower = consumer_.may_read_follower();
-      ask.leaves_range_errors_to_leader =
-          consumer_.is_redirected_unasked || !consumer_.has_client_rack;
-      ask.hides_empty_batches = true;
-      ask.memory = withheld_ ? FetchMemory::kAwaited : FetchMemory::kIfFree;
-      context.send_to_shard(shard, std::move(ask));
-    }
-    return owners_ == 0;
+    return request_reads(context);
   }
 
   bool on_any_response(HandlerContext& context, AnyResponse response) override {
     if (auto* const typed = response.get_if<ShardFetchResponse>())
       return on_response(context, *typed);
-    return on_response(context, response.get<WatchFired>());
-  }
-
-  bool on_response(HandlerContext& context, ShardFetchResponse& answer) {
-    CHECK(state_ == State::kReading && outstanding_ > 0);
-    for (PartitionFetchResult& part : answer.parts) {
-      const std::size_t slot = part.slot;
-      if (part.remote_loads) part.error.reset();  // the fetch waits, as for new records
-      responses_[slot] = std::move(part);
-    }
-    if (--outstanding_ > 0) return false;
-    if (!withheld_ && !is_above_quota_ && (withheld_ = withheld_slot())) return read(context);
-    cut_to_limit();
-    withheld_.reset();
-    if (context.now().mono < deadline_ && lacks_only_lease(context.metadata()) &&
-        try_begin_wait(context, State::kAwaitingLease))
-      return await_lease(context);
-    const bool is_due = is_enough() || context.now().mono >= deadline_;
-    if (!is_due && watch(context)) return false;
-    reply(context, /*is_early=*/!is_due);
-    return true;
-  }
-
-  bool on_response(HandlerContext& context, WatchFired& /*fired*/) {
-    if (state_ != State::kWaiting) return false;  // of a watch that was called off too late
-    stop_watching(context);
-    return read(context);
+    // A WatchFired, which the session has counted.
+    if (state_ != State::kWaiting || !has_enough_changes()) return false;
+    stop_waiting(context);
+    return read_again(context);
   }
 
   bool on_deadline(HandlerContext& context) override {
-    if (state_ == State::kReading) return false;  // the answers will find that time is up
+    if (state_ == State::kReading) return false;  // on_reads_done() checks the time
     const bool awaited_lease = state_ == State::kAwaitingLease;
     if (awaited_lease && context.now().mono < deadline_ && awaits_renewal(context.metadata()))
       return await_lease(context);
-    stop_watching(context);
+    stop_waiting(context);
     if (awaited_lease) {
       context.pending().set_deadline(token_, deadline_);
-      return read(context);
+      return read_again(context);
     }
-    // Less than min.bytes may have come, and watch() has dropped an empty batch.
-    if (bytes_min_ > 1 ||
-        std::ranges::any_of(responses_, &PartitionFetchResult::has_only_empty_batch))
-      return read(context);
-    reply(context);
-    return true;
+    // Less than min.bytes may have come, and try_wait() has dropped an empty batch.
+    if (bytes_min_ > 1 || std::ranges::any_of(reads_, [](const SlotRead& read) {
+          return read.result.has_only_empty_batch;
+        }))
+      return read_again(context);
+    return reply(context);
   }
 
   void on_abandoned(HandlerContext& context) override {
-    if (state_ != State::kReading) return stop_watching(context);
-    std::set<ShardIndex> owners;
-    for (const FetchSlot& slot : scope_.slots) {
-      if (slot.refusal == KafkaError::kNone) owners.insert(context.owner_of(slot.id));
-    }
-    for (const ShardIndex owner : owners)
-      context.send_to_shard(owner, ShardFetchCancel{context.reply_address(token_)});
-  }
-
-  void reply(HandlerContext& context, bool is_early = false);
-  /// Nothing to wait for: an error or an empty request answers at once, and so does a partition
-  /// that has more than its part of an answer may take.
-  [[nodiscard]] bool is_enough() const {
-    std::uint64_t bytes = 0;
-    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
-      const PartitionFetchResult& part = responses_[slot];
-      if (scope_.slots[slot].refusal != KafkaError::kNone || part.error || part.diverging ||
-          part.has_more || scope_.slots[slot].nearer != kNoNode) {
-        return true;
+    if (state_ == State::kReading) {
+      std::set<ShardIndex> owners;
+      for (const SlotRead& read : reads_) {
+        const FetchSlot& slot = session_.slot(read.index);
+        if (slot.refusal == KafkaError::kNone) owners.insert(context.owner_of(slot.id));
       }
-      bytes += bytes_with_records(part);
+      for (const ShardIndex owner : owners)
+        context.send_to_shard(owner, ShardFetchCancel{context.reply_address(token_)});
+    } else {
+      stop_waiting(context);
     }
-    return responses_.empty() || bytes >= bytes_min_;
+    context.fetch_sessions().release(session_);
   }
 
  private:
   enum class State { kReading, kWaiting, kAwaitingLease };
 
+  void select_slots() {
+    const std::vector<SlotIndex> slots = session_.begin_read();
+    reads_.clear();
+    reads_.reserve(slots.size());
+    for (const SlotIndex index : slots) reads_.emplace_back().index = index;
+  }
+
+  bool read_again(HandlerContext& context) {
+    // The owners notice a lost lease one after the other, but lacks_only_lease() needs all errors.
+    if (context.metadata().generation() != session_.terms().metadata_generation)
+      session_.activate_all();
+    select_slots();
+    return request_reads(context);
+  }
+
+  bool request_reads(HandlerContext& context) {
+    state_ = State::kReading;
+    absl::InlinedVector<std::pair<ShardIndex, ShardFetchRequest>, 2> requests;
+    for (std::size_t step = 0; step < reads_.size(); ++step) {
+      const std::size_t position = position_at(step);
+      const SlotIndex index = reads_[position].index;
+      const FetchSlot& slot = session_.slot(index);
+      if (slot.refusal != KafkaError::kNone) continue;
+      const ShardIndex owner = context.owner_of(slot.id);
+      auto request =
+          std::ranges::find(requests, owner, [](const auto& each) { return each.first; });
+      if (request == requests.end()) {
+        if (withheld_ && !requests.empty()) continue;
+        request = requests.emplace(request, owner, ShardFetchRequest());
+      }
+      request->second.parts.push_back(
+          {static_cast<std::uint32_t>(position), slot.id, slot.position.current_leader_epoch,
+           slot.position.last_fetched_epoch, slot.position.offset,
+           static_cast<std::size_t>(std::max(0, slot.max_bytes)), slot.nearer != kNoNode, index});
+    }
+    outstanding_ = requests.size();
+    if (requests.empty()) return on_reads_done(context);
+    set_charge({context.config().fetch_memory, reads_.size() * kFetchStateBytes});
+    if (!withheld_) owners_ = outstanding_;
+    for (auto& [owner, request] : requests)
+      send(context, owner, std::move(request), owner == requests.front().first);
+    return false;
+  }
+
+  void send(HandlerContext& context, ShardIndex owner, ShardFetchRequest request, bool is_first) {
+    request.reply_to = context.reply_address(token_);
+    request.max_bytes = std::max<std::size_t>(1, response_bytes_max() / owners_);
+    // One batch goes into a response whatever its size, or it could never be read.
+    request.first_batch_bytes_max = is_first && !is_above_quota_ ? SIZE_MAX : bytes_max_ / owners_;
+    request.read_committed = read_committed_;
+    request.from_follower = consumer_.may_read_follower();
+    request.leaves_range_errors_to_leader =
+        consumer_.is_redirected_unasked || !consumer_.has_client_rack;
+    request.hides_empty_batches = true;
+    request.memory = withheld_ ? FetchMemory::kAwaited : FetchMemory::kIfFree;
+    if (needs_watches_) {
+      request.watch_token = session_.token();
+      request.watch_bytes = bytes_min_;
+      context.fetch_sessions().add_owner(session_, owner);
+    }
+    context.send_to_shard(owner, std::move(request));
+  }
+
+  bool on_response(HandlerContext& context, ShardFetchResponse& response) {
+    CHECK(state_ == State::kReading && outstanding_ > 0);
+    for (PartitionFetchResult& part : response.parts) {
+      if (part.is_loading) part.error.reset();  // the fetch waits, as for new records
+      reads_[part.slot].result = std::move(part);
+    }
+    if (--outstanding_ > 0) return false;
+    if (!withheld_ && !is_above_quota_ && (withheld_ = withheld_position()))
+      return request_reads(context);
+    return on_reads_done(context);
+  }
+
+  bool on_reads_done(HandlerContext& context) {
+    cut_to_limit();
+    withheld_.reset();
+    bytes_read_ = 0;
+    for (const auto& [index, result] : reads_) {
+      session_.on_read(index, result);
+      bytes_read_ += bytes_with_records(result);
+    }
+    if (context.now().mono >= deadline_) return reply(context);
+    if (lacks_only_lease(context.metadata()) && try_begin_wait(context, State::kAwaitingLease))
+      return await_lease(context);
+    if (is_enough()) return reply(context);
+    if (has_enough_changes()) return read_again(context);
+    return !try_wait(context) && reply(context, /*is_early=*/true);
+  }
+
+  /// An error ends the wait, and so does a partition that has more than its part of a response may
+  /// take.
+  [[nodiscard]] bool is_enough() const {
+    return bytes_read_ >= bytes_min_ || std::ranges::any_of(reads_, [&](const SlotRead& read) {
+             const FetchSlot& slot = session_.slot(read.index);
+             return slot.refusal != KafkaError::kNone || slot.nearer != kNoNode ||
+                    read.result.error || read.result.diverging || read.result.has_more;
+           });
+  }
+  /// Requires: the last read was not enough.
+  [[nodiscard]] bool has_enough_changes() const {
+    return session_.changed_bytes() >= bytes_min_ - bytes_read_;
+  }
+
   /// Whether every partition has an error that a renewal of the lease may end. Consumers back off
   /// longer after each error, and would be late for a new leader.
   [[nodiscard]] bool lacks_only_lease(const MetadataView& metadata) const {
-    return awaits_renewal(metadata) && std::ranges::all_of(responses_, [&](const auto& part) {
-             return part.error && has_to_ask_elsewhere(metadata, scope_.slots[part.slot].id,
-                                                       to_kafka(part.error->code));
+    return awaits_renewal(metadata) && reads_.size() == session_.size() &&
+           std::ranges::all_of(reads_, [&](const SlotRead& read) {
+             return read.result.error &&
+                    has_to_ask_elsewhere(metadata, session_.slot(read.index).id,
+                                         to_kafka(read.result.error->code));
            });
   }
   bool await_lease(HandlerContext& context) {
@@ -218,44 +269,39 @@ class PendingFetch final : public PendingRequest {
     return false;
   }
 
-  /// Our own limit is for those who take any answer: who asks for many bytes could wait for ever.
-  [[nodiscard]] std::size_t answer_bytes_max() const {
+  /// Our own limit is for clients that accept any response. One with a large min.bytes could wait
+  /// for ever.
+  [[nodiscard]] std::size_t response_bytes_max() const {
     return bytes_min_ > 1 ? bytes_max_ : std::min(bytes_max_, owners_ * kFetchResponseBytes);
   }
-  /// Where filling begins. As the client says (KIP-74), unless it is our own limit that ends an
-  /// answer: so as not to starve the same partitions every time, it is then anywhere, by the token.
-  /// A session sees to it by its own order.
-  [[nodiscard]] std::size_t first_slot() const {
+  /// Returns the position in `reads_` that is filled in this step. Filling begins where the client
+  /// says (KIP-74), unless it is our own limit that ends a response. It then begins anywhere, by
+  /// the token, so that the same partitions do not starve every time. A session with an id ensures
+  /// that by its own order.
+  [[nodiscard]] std::size_t position_at(std::size_t step) const {
     constexpr std::uint64_t kSpread = 0x9E3779B97F4A7C15;  // 2^64 by the golden ratio
-    if (scope_.session_id != 0 || has_small_client_limit_) return 0;
-    return static_cast<std::size_t>((token_ * kSpread >> 32) % scope_.slots.size());
-  }
-  /// Slots as they are filled.
-  [[nodiscard]] std::vector<std::size_t> order() const {
-    std::vector<std::size_t> order(scope_.slots.size());
-    std::iota(order.begin(), order.end(), std::size_t{0});
-    if (!order.empty()) {
-      const auto first = withheld_ ? *withheld_ : first_slot();
-      std::rotate(order.begin(), order.begin() + static_cast<std::ptrdiff_t>(first), order.end());
-    }
-    return order;
+    const bool keeps_order = scope_.session_id != 0 || has_small_client_limit_;
+    const std::size_t first = withheld_.value_or(keeps_order ? 0 : token_ * kSpread >> 32);
+    return (first + step) % reads_.size();
   }
   /// If the response has no records, returns the first partition whose batch was too large or found
-  /// no memory. Its owner is then asked alone: it may wait for memory, and return a batch of any
+  /// no memory. Only its owner then reads again: it may wait for memory, and return a batch of any
   /// size.
-  [[nodiscard]] std::optional<std::size_t> withheld_slot() const {
+  [[nodiscard]] std::optional<std::size_t> withheld_position() const {
     std::optional<std::size_t> withheld;
-    for (const std::size_t slot : order()) {
-      if (!responses_[slot].records.empty()) return std::nullopt;
-      if (responses_[slot].has_more && !withheld) withheld = slot;
+    for (std::size_t step = 0; step < reads_.size(); ++step) {
+      const PartitionFetchResult& result = reads_[position_at(step)].result;
+      if (!result.records.empty()) return std::nullopt;
+      if (result.has_more && !withheld) withheld = position_at(step);
     }
     return withheld;
   }
-  /// Clients refuse answers that are much larger than they asked for: only the first batch may be.
+  /// Clients refuse responses that are much larger than they requested: only the first batch may
+  /// be.
   void cut_to_limit() {
     std::size_t bytes = 0;
-    for (const std::size_t slot : order()) {
-      PartitionFetchResult& part = responses_[slot];
+    for (std::size_t step = 0; step < reads_.size(); ++step) {
+      PartitionFetchResult& part = reads_[position_at(step)].result;
       if (part.records.empty()) continue;
       if (bytes > 0 && bytes + part.records.size() > bytes_max_) {
         part.records = {};
@@ -265,186 +311,93 @@ class PendingFetch final : public PendingRequest {
       bytes += part.records.size();
     }
   }
+
   bool try_begin_wait(HandlerContext& context, State state) {
     if (context.counters().pending_fetch >= kWaitingFetchesMax ||
         context.counters().waiting_fetch_partitions >= context.limits().waiting_fetch_partitions())
       return false;
-    context.counters().waiting_fetch_partitions += responses_.size();
+    context.counters().waiting_fetch_partitions += session_.size();
     ++context.counters().pending_fetch;
     state_ = state;
     set_charge({});  // it counts among the waiting partitions instead
     return true;
   }
-  bool watch(HandlerContext& context) {
+  bool try_wait(HandlerContext& context) {
     if (!try_begin_wait(context, State::kWaiting)) return false;
-    std::uint64_t bytes = 0;
-    std::map<ShardIndex, WatchRequest> watches;
-    for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
-      bytes += bytes_with_records(responses_[slot]);
-      responses_[slot].records = {};  // read again when there is more
-      responses_[slot].aborted.clear();
-      WatchRequest& watch = watches[context.owner_of(scope_.slots[slot].id)];
-      watch.parts.emplace_back(scope_.slots[slot].id, responses_[slot].high_watermark);
-      if (const auto loads = responses_[slot].remote_loads)
-        watch.remote_loads = std::min(*loads, watch.remote_loads.value_or(*loads));
+    for (SlotRead& read : reads_) {
+      read.result.records = {};  // read again when there is more
+      read.result.aborted.clear();
     }
-    const std::uint64_t missing = bytes_min_ - bytes;
-    for (auto& [shard, watch] : watches) {
-      watch.reply_to = context.reply_address(token_);
-      watch.bytes =
-          owners_ == 1 ? missing : std::max<std::uint64_t>(1, missing / (owners_ * kGrowthParts));
-      watching_.push_back(shard);
-      context.send_to_shard(shard, std::move(watch));
+    return true;
+  }
+  void stop_waiting(HandlerContext& context) {
+    --context.counters().pending_fetch;
+    context.counters().waiting_fetch_partitions -= session_.size();
+  }
+
+  /// Returns true. A response that `is_early` is delayed, or its consumer would fetch again at
+  /// once.
+  bool reply(HandlerContext& context, bool is_early = false) {
+    const BuiltFetchResponse built =
+        build_fetch_response(context, call_, consumer_, scope_, reads_);
+    context.fetch_sessions().release(session_);
+    const bool has_to_leave = built.record_bytes == 0 && built.has_to_ask_elsewhere;
+    const bool closes_connection = has_to_leave && may_reach_new_leader(context, call_);
+    if (built.is_rejected_by_follower && consumer_.needs_disconnect) {
+      context.close(call_,
+                    "this follower cannot serve the consumer, which has to return to the leader");
+      return true;
+    }
+    charge_fetched_bytes(context, call_, built.record_bytes);
+    if (built.record_bytes > 0 || !(is_early || has_to_leave)) {
+      context.reply(call_, built.response);
+    } else {
+      context.pending().add(
+          context.pending().next_token(),
+          std::make_unique<DelayedFetchResponse>(call_, built.response, closes_connection),
+          std::min(deadline_, context.now().mono + kUnwatchedFetchDelay));
     }
     return true;
   }
 
-  void stop_watching(HandlerContext& context) {
-    for (const ShardIndex shard : watching_)
-      context.send_to_shard(shard, WatchCancel{context.reply_address(token_)});
-    watching_.clear();
-    --context.counters().pending_fetch;
-    context.counters().waiting_fetch_partitions -= responses_.size();
-  }
-
-  [[nodiscard]] FetchResponse::PartitionData answer_of(std::size_t slot);
-  void count(HandlerContext& context, const FetchSlot& slot,
-             const FetchResponse::PartitionData& data) const;
-
   const Token token_;
   const MonotonicTime deadline_;
   const FetchScope scope_;
-  std::vector<PartitionFetchResult> responses_;  // by slot
+  FetchSession& session_;
   const std::size_t bytes_max_;
   const std::uint64_t bytes_min_;
   const bool is_above_quota_;  // the response has offsets and errors, but no records
   const bool has_small_client_limit_;
   const bool read_committed_;
   const ConsumerLocation consumer_;
+  bool needs_watches_ = true;
   State state_ = State::kReading;
+  std::vector<SlotRead> reads_;   // the slots of the last read
+  std::uint64_t bytes_read_ = 0;  // by it, towards min.bytes
   std::size_t owners_ = 0;
   std::size_t outstanding_ = 0;
-  std::optional<std::size_t> withheld_;  // see withheld_slot()
-  std::vector<ShardIndex> watching_;
+  std::optional<std::size_t> withheld_;  // see withheld_position()
 };
 
-FetchResponse::PartitionData PendingFetch::answer_of(std::size_t slot) {
-  PartitionFetchResult& part = responses_[slot];
-  FetchResponse::PartitionData data;
-  data.partition_index = scope_.slots[slot].asked.key.partition;
-  data.error_code = scope_.slots[slot].refusal;
-  if (part.error) data.error_code = to_kafka(part.error->code);
-  data.high_watermark = kNoOffset;
-  data.aborted_transactions.reset();
-  data.records = BytesChain();
-  if (data.error_code != KafkaError::kNone) {
-    if (data.error_code == KafkaError::kOffsetOutOfRange) data.log_start_offset = part.log_start;
-    return data;
-  }
-  data.high_watermark = part.high_watermark;
-  data.last_stable_offset = part.last_stable_offset;
-  data.log_start_offset = part.log_start;
-  if (read_committed_) {
-    data.aborted_transactions.emplace();
-    for (const storage::AbortedTransaction& aborted : part.aborted)
-      data.aborted_transactions->push_back({aborted.producer, aborted.first_offset, {}});
-  }
-  if (part.diverging && call_.version >= 12) {
-    data.diverging_epoch.epoch = part.diverging->epoch;
-    data.diverging_epoch.end_offset = part.diverging->end_offset;
-  }
-  data.preferred_read_replica = scope_.slots[slot].nearer;
-  data.records = std::move(part.records);
-  return data;
-}
-
-void PendingFetch::count(HandlerContext& context, const FetchSlot& slot,
-                         const FetchResponse::PartitionData& data) const {
-  if (slot.id.topic_id.is_zero()) return;
-  TopicCounters& counters = context.topic_counters(slot.topic_name);
-  ++counters.fetch_requests;
-  if (data.error_code != KafkaError::kNone) ++counters.failed_fetch_requests;
-  if (data.error_code == KafkaError::kOffsetOutOfRange) ++counters.fetches_out_of_range;
-  counters.bytes_out += data.records->size();
-  count_fetched_bytes(context, call_, slot.topic_name, data.records->size(), consumer_);
-}
-
-void PendingFetch::reply(HandlerContext& context, bool is_early) {
-  FetchResponse response;
-  response.error_code = scope_.error;
-  response.session_id = scope_.session_id;
-  FetchSession* const session = context.fetch_sessions().find(scope_.session_id);
-  const bool has_records = std::any_of(responses_.begin(), responses_.end(),
-                                       [](const auto& part) { return !part.records.empty(); });
-  std::size_t record_bytes = 0;
-  bool closes_connection = false;
-  for (std::size_t slot = 0; slot < responses_.size(); ++slot) {
-    const FetchSlot& one = scope_.slots[slot];
-    FetchResponse::PartitionData data = answer_of(slot);
-    record_bytes += data.records->size();
-    note_charged_records(call_, *data.records);
-    count(context, one, data);
-    if (!has_records && has_to_ask_elsewhere(context.metadata(), one.id, data.error_code)) {
-      closes_connection = may_reach_new_leader(context, call_);
-      is_early = true;  // the consumer would fetch again at once
-    }
-    if (consumer_.needs_disconnect &&
-        is_rejected_by_follower(context.metadata(), one, data.error_code))
-      return context.close(
-          call_, "this follower cannot serve the consumer, which has to return to the leader");
-    add_leader_hint(context.metadata(), call_, kFetchHints, one.id, data, response.node_endpoints);
-    const bool is_news =
-        session == nullptr ||
-        session->note_answer(one.asked.key, data.high_watermark, data.log_start_offset,
-                             data.error_code != KafkaError::kNone, !data.records->empty()) ||
-        responses_[slot].diverging.has_value() || one.nearer != kNoNode;
-    if (scope_.is_incremental && !is_news) continue;
-    if (response.responses.empty() || response.responses.back().topic != one.asked.key.topic ||
-        response.responses.back().topic_id != one.asked.key.topic_id) {
-      response.responses.emplace_back();
-      response.responses.back().topic = one.asked.key.topic;
-      response.responses.back().topic_id = one.asked.key.topic_id;
-    }
-    response.responses.back().partitions.push_back(std::move(data));
-  }
-  charge_fetched_bytes(context, call_, record_bytes);
-  if (!is_early || has_records) return context.reply(call_, response);
-  context.pending().add(context.pending().next_token(),
-                        std::make_unique<DelayedFetchResponse>(call_, response, closes_connection),
-                        std::min(deadline_, context.now().mono + kUnwatchedFetchDelay));
-}
-
-/// A replica of Kafka's own protocol: ours replicate between nodes, on another port.
-bool is_follower(const FetchRequest& request) {
-  return request.replica_id >= NodeId(0) || request.replica_state.replica_id >= NodeId(0);
-}
-
-void refuse_all(FetchScope& scope, KafkaError error) {
-  scope.error = error;
-  for (FetchSlot& slot : scope.slots) slot.refusal = error;
-}
-
-void serve_fetch(HandlerContext& context, FetchCall fetch) {
-  auto& [call, request, deadline, bytes_max] = fetch;
-  ConsumerLocation consumer = locate_consumer(context, call, request.rack_id);
-  FetchScope scope;
-  if (is_follower(request)) {
+void serve_fetch(HandlerContext& context, FetchCall&& fetch) {
+  FetchRequest& request = fetch.request;
+  const bool is_refused = is_follower(request);
+  if (is_refused) {
     request.session_id = 0;
     request.session_epoch = -1;
-    scope = resolve_fetch_scope(context, call, request);
-    refuse_all(scope, KafkaError::kClusterAuthorizationFailed);
-  } else {
-    scope = resolve_fetch_scope(context, call, request);
-    choose_replicas(context.metadata(), call, consumer, scope);
   }
   const Token token = context.pending().next_token();
-  auto fetching = std::make_unique<PendingFetch>(std::move(call), token, request, std::move(scope),
-                                                 std::move(consumer), bytes_max, deadline);
-  if (fetching->read(context)) {
-    fetching->reply(context);
-    return;
+  const bool may_wait = request.max_wait_ms > 0 && request.min_bytes > 0 && !is_refused;
+  FetchScope scope = resolve_fetch_scope(context, fetch.call, token, request, may_wait);
+  if (is_refused) scope.error = KafkaError::kClusterAuthorizationFailed;
+  if (scope.session == nullptr) {
+    FetchResponse response;
+    response.error_code = scope.error;
+    return context.reply(fetch.call, response);
   }
-  context.pending().add(token, std::move(fetching), deadline);
+  const MonotonicTime deadline = fetch.deadline;
+  auto pending = std::make_unique<PendingFetch>(context, std::move(fetch), token, scope);
+  if (!pending->start(context)) context.pending().add(token, std::move(pending), deadline);
 }
 
 }  // namespace

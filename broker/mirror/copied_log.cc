@@ -46,7 +46,7 @@ void CopiedLog::read_batch_at(Offset offset, int batches_left) {
 
 void CopiedLog::on_read(const PartitionFetchResult& read, Offset offset, int batches_left) {
   is_reading_ = false;
-  if (!read.remote_loads) read_error_ = read.error;
+  if (!read.is_loading) read_error_ = read.error;
   const LocalReplica* const local = replica();
   if (read.error || local == nullptr) return;
   if (!read.records.empty()) {

@@ -52,6 +52,7 @@ std::size_t FetchJob::room_for(const PartitionFetch& part) const {
 
 std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMemory& memory) {
   awaits_memory_ = false;
+  response_.parts.reserve(request_.parts.size());
   while (next_ < request_.parts.size()) {
     const PartitionFetch& part = request_.parts[next_];
     Partition* const partition = find(part.id);
@@ -82,7 +83,7 @@ std::optional<storage::ReadPlan> FetchJob::run(const Find& find, storage::ReadMe
       read_remote(*partition, std::move(start));
       continue;
     }
-    auto read = storage::read_cached(*start.plan, memory);
+    auto read = partition->replica().log->read_from_memory(*start.plan, memory);
     if (!read && read.error().code == ErrorCode::kWouldBlock) {
       waiting_ = std::move(start);
       return waiting_->plan;
@@ -98,7 +99,7 @@ void FetchJob::read_remote(Partition& partition, PlannedRead start) {
   TierReader& reader = *replica.context.tier_reader;
   auto records = reader.read(*replica.tier.state, *start.plan, replica.log->log_start());
   if (!records) {
-    if (is_pending(records.error())) start.part.remote_loads = reader.wake_count();
+    start.part.is_loading = is_pending(records.error());
     return take(partition, std::move(start), fail(std::move(records).error()));
   }
   if (request_.read_committed) start.part.aborted = std::move(records->aborted);
@@ -154,6 +155,9 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     part.has_more = read->next < start.plan->limit;
     if (request_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
       return;
+    if (!part.has_more && !part.has_only_empty_batch && read->next <= part.high_watermark &&
+        partition.replica().knows_end())
+      part.idle_offset = read->next;
     bytes_ += read->bytes.size();
     memory_bytes_ += read->memory_bytes;
     // A planned read is empty if the next batch does not fit.

@@ -266,6 +266,8 @@ Status FollowerRole::append(const ReplicaData& data) {
   const auto if_missed = [&](Offset end) { return data.from < end ? end : Offset(0); };
   log().compactor().raise_marks(
       {if_missed(data.compaction.reason_end), if_missed(data.compaction.purged_end)});
+  log().use_recent_batches(context_.recent_batches,
+                           context_.now.mono < replica_.has_consumers_until);
   ASSIGN_OR_RETURN(const Offset end, log().append_replicated(batches, context_.now.wall));
   unwritten_.push_back({end, data.data_class, data.batches.size()});
   return {};

@@ -21,6 +21,7 @@ class HeldAppends {
   void release(const TopicPartitionId& id) {
     if (holds(id)) released_.push_back(id);
   }
+  [[nodiscard]] bool has_released() const { return !released_.empty(); }
   std::vector<AppendRequest> take_released();
 
  private:

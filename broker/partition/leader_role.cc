@@ -187,6 +187,7 @@ void LeaderRole::store(AppendRequest request) {
       header.base_sequence != kNoSequence && header.producer_id != kNoProducerId;
   const TimestampMs now = context_.now.wall;
   const auto append_time = request.stamp_append_time ? std::optional(now) : std::nullopt;
+  log.use_recent_batches(context_.recent_batches, true);
   auto stored =
       log.append(std::move(request.batch), replica_.leadership.leader_epoch, append_time, now);
   if (!stored) return reject(request, std::move(stored).error());

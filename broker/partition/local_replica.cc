@@ -136,7 +136,7 @@ void LocalReplica::raise_high_watermark(Offset to) {
 }
 
 void LocalReplica::flush_writes() const {
-  if (!log) return;
+  if (!log || !log->has_ops()) return;
   // A follower returns the credit for such an append together with its acknowledgement.
   constexpr std::size_t kSmallAppendBytes = 128 << 10;
   for (auto& op : log->take_ops()) {

@@ -130,6 +130,8 @@ struct LocalReplica {
   /// the node lacks the lease or has just been demoted for a slow disk.
   [[nodiscard]] Status check_not_superseded() const;
   [[nodiscard]] bool lacks_lease() const;
+  /// Whether a fetch at the end of the log succeeds. Only a superseded leader rejects it.
+  [[nodiscard]] bool knows_end() const { return !is_leader() || check_not_superseded(); }
 
   /// Sets the high watermark to `to`, which must not be below the current high watermark.
   void raise_high_watermark(Offset to);

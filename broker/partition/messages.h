@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
 #include <optional>
 #include <variant>
@@ -68,7 +70,8 @@ struct PartitionFetch {
   LeaderEpoch last_fetched_epoch = kNoLeaderEpoch;    // -1: do not look for divergence
   Offset offset;
   std::size_t max_bytes = 0;
-  bool is_redirected = false;  // to a follower: the response has offsets, but no records
+  bool is_redirected = false;    // to a follower: the response has offsets, but no records
+  std::uint32_t watch_slot = 0;  // see ShardFetchRequest::watch_token
 };
 /// How a fetch uses ShardConfig::record_memory. A request that already holds records must not wait,
 /// or such requests could wait for each other.
@@ -87,6 +90,10 @@ struct ShardFetchRequest {
   /// A follower responds with kNotLeaderOrFollower instead of kOffsetOutOfRange. It may have left
   /// the ISR without knowing, and a consumer must not reset its position because of that.
   bool leaves_range_errors_to_leader = false;
+  /// Unless this is 0, the receiver watches each part from before its read, in place of an earlier
+  /// watch with this token and the part's `watch_slot`. See WatchFired.
+  std::uint64_t watch_token = 0;
+  std::uint64_t watch_bytes = 1;
 };
 /// Says that nobody waits for the response to a ShardFetchRequest any more. It may still be sent.
 struct ShardFetchCancel {
@@ -107,33 +114,40 @@ struct PartitionFetchResult {
   /// then a single empty batch, which advances the consumer's position past them.
   bool has_only_empty_batch = false;
   Offset lowest_fetch_offset = kNoOffset;  // see Log::lowest_fetch_offset()
-  /// Set, with the error kWouldBlock, while the records are on their way from the bucket: see
-  /// WatchRequest.
-  std::optional<std::uint64_t> remote_loads{};
+  /// Set, with the error kWouldBlock, while the records are on their way from the bucket. Their
+  /// arrival fires the partition's watches.
+  bool is_loading = false;
+  /// A fetch from this offset would return no record and no error, and the same three offsets,
+  /// until the partition's watches fire. kNoOffset if the read has not shown such an offset.
+  Offset idle_offset = kNoOffset;
 };
 struct ShardFetchResponse {
   std::uint64_t token = 0;
   std::vector<PartitionFetchResult> parts;
 };
 
-/// Registers a delayed Fetch with the shard that owns `parts`. That shard replies with one
-/// WatchFired when `bytes` more bytes are committed in these partitions together, when one of them
-/// has a new leader epoch, ends a transaction, fails or is removed, or when the lease changes.
-/// It replies at once if a partition is missing, or if its high watermark is no longer the one
-/// given in `parts` (kNoOffset skips this comparison).
+/// Watches one partition for its next change. The watch fires at once if the partition is missing,
+/// or if its high watermark is no longer this one.
 struct WatchRequest {
   ReplyAddress reply_to;
-  std::vector<std::pair<TopicPartitionId, Offset>> parts;
-  std::uint64_t bytes = 1;
-  /// The end of a read from the bucket fires a watch too. This is the shard's count of them when
-  /// the fetch began to wait for one.
-  std::optional<std::uint64_t> remote_loads{};
+  TopicPartitionId id;
+  Offset high_watermark;
 };
+/// Removes all watches with this address.
 struct WatchCancel {
   ReplyAddress reply_to;
 };
+/// Reports that fetches of watched partitions may have new results. A watch reports each growth
+/// until it has reported its `watch_bytes`. Any other change counts as kAnyChange bytes.
 struct WatchFired {
+  static constexpr std::uint64_t kAnyChange = UINT64_MAX;
+  struct Change {
+    std::uint32_t slot = 0;
+    std::uint64_t bytes = 0;
+  };
+
   std::uint64_t token = 0;
+  absl::InlinedVector<Change, 2> changes{};
 };
 
 /// Kafka's timestamp that asks ListOffsets for the end of the log.

@@ -11,6 +11,7 @@
 #include "broker/partition/leader_role.h"
 #include "broker/partition/replica_metrics.h"
 #include "broker/partition/replica_repair.h"
+#include "broker/partition/watches.h"
 #include "storage/producer_state.h"
 
 namespace millrace::broker {
@@ -19,6 +20,11 @@ namespace millrace::broker {
 /// idle partitions.
 struct ShardAccount {
   bool is_active = false;  // the partition gets the next on_second()
+  // Whether the partition is in the set of this name in the PartitionHost or ShardReplication.
+  bool is_with_waiters = false;
+  bool is_unsettled = false;
+  bool is_ticking = false;
+  std::uint64_t unwritten_bytes = 0;
   std::uint64_t index_bytes = 0;
   std::size_t producers = 0;
   std::uint64_t evictions = 0;
@@ -78,6 +84,7 @@ class Partition {
   /// Whether on_second() has work even if the partition has no further event.
   [[nodiscard]] bool needs_seconds() const;
   [[nodiscard]] ShardAccount& account() { return account_; }
+  [[nodiscard]] Watches::List& watches() { return watches_; }
   /// Deletes old segments and forgets idle producers.
   void apply_retention();
   /// Deletes the uploaded segments that exceed the local limits.
@@ -161,6 +168,7 @@ class Partition {
   CompactionSchedule compaction_{replica_, repair_};
   ReplicaMetrics metrics_{replica_};
   ShardAccount account_;
+  Watches::List watches_;
 };
 
 }  // namespace millrace::broker

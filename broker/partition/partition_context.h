@@ -44,6 +44,7 @@ struct PartitionContext {
   IsrLimits isr_limits{};
   const MemoryLimits limits{};
   const std::shared_ptr<MemoryBudget> record_memory = nullptr;  // see ShardConfig
+  storage::RecentBatches recent_batches{0};
   Now now{};  // the time of the event that is being handled
 
   BrokerStates brokers{};

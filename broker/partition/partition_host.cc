@@ -4,13 +4,11 @@
 
 #include <algorithm>
 
-#include "broker/remote/tier_reader.h"
-
 namespace millrace::broker {
 
 Partition* PartitionHost::find(const TopicPartitionId& id) {
-  const auto found = partitions_.find(id);
-  return found == partitions_.end() ? nullptr : found->second.get();
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
 }
 
 FetchJob::Find PartitionHost::finder() {
@@ -30,28 +28,23 @@ void apply_retention_to(Partition& partition) {
 
 }  // namespace
 
-void PartitionHost::wake(const std::vector<ReplyAddress>& fetches) {
-  for (const ReplyAddress& reply_to : fetches)
-    context_.output.send(reply_to.shard, WatchFired{reply_to.token});
+void PartitionHost::wake_fetches(const TopicPartitionId& id) {
+  if (Partition* const partition = find(id)) watches_.on_change(partition->watches());
 }
 
 /// To be called after every event of a partition: wakes its waiting fetches, and passes on its
 /// writes and its records for followers.
 void PartitionHost::publish_changes(Partition& partition) {
   LocalReplica& replica = partition.replica();
-  const PartitionChanges changes = std::exchange(replica.changes, {});
-  if (changes.has_new_leader_epoch || changes.has_ended_transaction)
-    wake(watches_.on_change(replica.id));
+  watches_.after(partition.watches(), replica, std::exchange(replica.changes, {}));
   replica.flush_writes();
-  if (changes.committed_bytes > 0) wake(watches_.on_growth(replica.id, changes.committed_bytes));
-  std::uint64_t& unwritten = unwritten_[replica.id];
-  unwritten_bytes_ += replica.unwritten.total() - unwritten;
-  unwritten = replica.unwritten.total();
-  if (unwritten == 0) unwritten_.erase(replica.id);
-  if (partition.leader() != nullptr && partition.leader()->has_waiting()) {
+  ShardAccount& account = partition.account();
+  const std::uint64_t unwritten = replica.unwritten.total();
+  unwritten_bytes_ += unwritten - std::exchange(account.unwritten_bytes, unwritten);
+  if (!account.is_with_waiters && partition.leader() != nullptr &&
+      partition.leader()->has_waiting()) {
+    account.is_with_waiters = true;
     with_waiters_.insert(replica.id);
-  } else {
-    with_waiters_.erase(replica.id);
   }
   if (!partition.may_accept_soon()) held_appends_.release(replica.id);
   replication_.after(partition);
@@ -66,10 +59,20 @@ void PartitionHost::mark_active(Partition& partition) {
 }
 
 void PartitionHost::finish_event() {
-  for (AppendRequest& request : held_appends_.take_released()) {
-    Partition* const partition = find(request.id);
-    append(partition, std::move(request));
+  if (held_appends_.has_released()) {
+    for (AppendRequest& request : held_appends_.take_released()) {
+      Partition* const partition = find(request.id);
+      append(partition, std::move(request));
+    }
   }
+  if (!context_.read_failures.empty()) handle_read_failures();
+  reads_.start_requested_reads();
+  producers_.enforce(partitions_);
+  watches_.send_fired(context_.output);
+  if (!context_.corrupt_replicas.empty()) report_corrupt_replicas();
+}
+
+void PartitionHost::handle_read_failures() {
   for (ReadFailure& failure : std::exchange(context_.read_failures, {})) {
     if (Partition* const partition = find(failure.id)) {
       partition->repair().on_read_failure(failure.from, failure.error);
@@ -79,9 +82,6 @@ void PartitionHost::finish_event() {
     }
     context_.output.reports.emplace_back(UnreadableRecords{std::move(failure.error)});
   }
-  reads_.start_requested_reads();
-  producers_.enforce(partitions_);
-  if (!context_.corrupt_replicas.empty()) report_corrupt_replicas();
 }
 
 void PartitionHost::report_corrupt_replicas() {
@@ -108,7 +108,7 @@ void PartitionHost::redirect_clients() {
   for (auto& [id, partition] : partitions_) {
     if (LeaderRole* const leader = partition->leader()) leader->fail_if_superseded();
     publish_changes(*partition);
-    wake(watches_.on_change(id));
+    watches_.on_change(partition->watches());
   }
 }
 
@@ -150,24 +150,18 @@ void PartitionHost::on_metadata(const HostedPartitions& changed, std::vector<Ope
       context_.output.released_partitions.push_back(log.id);
       continue;
     }
-    if (Partition* const replaced = find(log.id)) {
-      index_cache_.forget(*replaced);
-      producers_.forget(*replaced);
-    }
-    partitions_[log.id] =
-        std::make_unique<Partition>(log.id, std::move(log.topic), std::move(log.log), context_);
+    add(log.id, std::move(log.topic), std::move(log.log));
   }
   for (const HostedPartition& hosted : assigned) {
     if (!kept.contains(hosted.id) || (!hosted.is_made && !partitions_.contains(hosted.id)))
       continue;
     leaving_.erase(hosted.id);
-    auto& partition = partitions_[hosted.id];
-    if (!partition) {
-      partition = std::make_unique<Partition>(hosted.id, hosted.topic, nullptr, context_);
-    }
+    Partition* partition = find(hosted.id);
+    if (partition == nullptr) partition = &add(hosted.id, hosted.topic, nullptr);
     partition->replica().tier.state = hosted.tier;
     partition->on_metadata(hosted.role, hosted.config);
     publish_changes(*partition);
+    watches_.on_change(partition->watches());
   }
   if (!scope) return publish_offline();
   std::set<TopicPartitionId> offline = offline_;
@@ -203,19 +197,35 @@ void PartitionHost::remove(const TopicPartitionId& id) {
   partition.shut_down(
       {ErrorCode::kUnknownTopicOrPartition, "the partition was deleted or reassigned"});
   publish_changes(partition);
-  wake(watches_.on_change(id));
   held_appends_.release(id);
-  unwritten_bytes_ -= partition.replica().unwritten.total();
-  unwritten_.erase(id);
-  with_waiters_.erase(id);
   leaving_.erase(id);
-  replication_.forget(id);
   compaction_.forget(id);
-  active_.erase(id);
-  index_cache_.forget(partition);
-  producers_.forget(partition);
+  forget(partition);
+  by_id_.erase(id);
   partitions_.erase(id);
   context_.output.released_partitions.push_back(id);
+}
+
+/// Takes a partition that is about to be destroyed out of the shard's sums and sets.
+void PartitionHost::forget(Partition& partition) {
+  const TopicPartitionId& id = partition.replica().id;
+  watches_.on_change(partition.watches());
+  unwritten_bytes_ -= partition.account().unwritten_bytes;
+  with_waiters_.erase(id);
+  active_.erase(id);
+  replication_.forget(id);
+  index_cache_.forget(partition);
+  producers_.forget(partition);
+}
+
+/// Replaces a partition with the same id.
+Partition& PartitionHost::add(const TopicPartitionId& id, std::string topic,
+                              std::unique_ptr<storage::Log> log) {
+  if (Partition* const replaced = find(id)) forget(*replaced);
+  auto& partition = partitions_[id];
+  partition = std::make_unique<Partition>(id, std::move(topic), std::move(log), context_);
+  by_id_[id] = partition.get();
+  return *partition;
 }
 
 void PartitionHost::publish_offline() {
@@ -290,6 +300,15 @@ void PartitionHost::handle(AppendCopiesRequest request) {
 }
 
 void PartitionHost::handle(ShardFetchRequest request) {
+  if (request.watch_token != 0) {
+    const ReplyAddress watcher{request.reply_to.shard, request.watch_token};
+    for (const PartitionFetch& part : request.parts) {
+      if (Partition* const partition = find(part.id)) {
+        watches_.add(watcher, part.watch_slot, request.watch_bytes, partition->watches(),
+                     partition->replica());
+      }
+    }
+  }
   reads_.fetch(std::move(request));
 }
 
@@ -298,22 +317,10 @@ void PartitionHost::handle(ShardFetchCancel request) {
 }
 
 void PartitionHost::handle(WatchRequest request) {
-  std::vector<TopicPartitionId> parts;
-  bool has_changed =
-      request.remote_loads && request.remote_loads != context_.tier_reader->wake_count();
-  for (const auto& [id, high_watermark] : request.parts) {
-    const Partition* const partition = find(id);
-    // A high watermark that the fetch did not know yet is about to advance, which fires the watch.
-    const bool has_moved = partition != nullptr && high_watermark != kNoOffset &&
-                           partition->replica().high_watermark != high_watermark;
-    has_changed = has_changed || partition == nullptr || has_moved;
-    parts.push_back(id);
-  }
-  if (has_changed) {
-    wake({request.reply_to});
-  } else {
-    watches_.add(request.reply_to, parts, request.bytes);
-  }
+  Partition* const partition = find(request.id);
+  if (partition == nullptr || partition->replica().high_watermark != request.high_watermark)
+    return context_.output.send(request.reply_to.shard, WatchFired{request.reply_to.token});
+  watches_.add(request.reply_to, 0, 1, partition->watches(), partition->replica());
 }
 
 void PartitionHost::handle(WatchCancel request) {
@@ -400,7 +407,7 @@ void PartitionHost::fence(const storage::DirectoryFenced& event) {
   for (auto& [id, partition] : partitions_) {
     partition->on_log_event(event);
     publish_changes(*partition);
-    wake(watches_.on_change(id));
+    watches_.on_change(partition->watches());
   }
   publish_offline();
 }
@@ -430,10 +437,12 @@ void PartitionHost::on_tick() {
   replication_.on_tick();
   for (const TopicPartitionId& id : std::vector(leaving_.begin(), leaving_.end()))
     if (!partitions_.at(id)->is_handing_over()) remove(id);
-  const std::vector<TopicPartitionId> waiting(with_waiters_.begin(), with_waiters_.end());
-  for (const TopicPartitionId& id : waiting) {
+  for (const TopicPartitionId& id : std::exchange(with_waiters_, {})) {
     Partition& partition = *find(id);
-    if (LeaderRole* const leader = partition.leader()) leader->expire_waiting();
+    partition.account().is_with_waiters = false;
+    LeaderRole* const leader = partition.leader();
+    if (leader == nullptr || !leader->has_waiting()) continue;
+    leader->expire_waiting();
     publish_changes(partition);
   }
   if (now.mono >= next_second_) on_second();
@@ -469,6 +478,7 @@ void PartitionHost::apply_retention() {
     apply_retention_to(*partition);
     producers_.count(*partition);
     if (replica.log && replica.log->has_ops()) publish_changes(*partition);
+    watches_.after(partition->watches(), replica, {});
   }
 }
 

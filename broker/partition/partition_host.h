@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -28,15 +30,20 @@ namespace millrace::broker {
 /// and used on its loop. When a call returns, all resulting work is in the ShardOutput.
 class PartitionHost {
  public:
-  /// `record_memory`: see ShardConfig.
+  /// `record_memory`, `recent_batch_bytes`: see ShardConfig.
   /// `replica_lag_max`: replica.lag.time.max.ms.
   PartitionHost(ShardIndex self, NodeId node, std::size_t shard_count, ShardOutput& output,
                 storage::ReadMemory& read_memory, Duration replica_lag_max,
                 const CompactionLimits& compaction = {}, const MemoryLimits& limits = {},
-                std::shared_ptr<MemoryBudget> record_memory = nullptr)
+                std::shared_ptr<MemoryBudget> record_memory = nullptr,
+                std::size_t recent_batch_bytes = 0)
       : self_(self),
-        context_{
-            node, output, {replica_lag_max, kReplicaStallMax}, limits, std::move(record_memory)},
+        context_{node,
+                 output,
+                 {replica_lag_max, kReplicaStallMax},
+                 limits,
+                 std::move(record_memory),
+                 storage::RecentBatches(recent_batch_bytes)},
         shard_count_(shard_count),
         replica_lag_max_(replica_lag_max),
         unwritten_bytes_max_(limits.unwritten_bytes()),
@@ -108,7 +115,7 @@ class PartitionHost {
   [[nodiscard]] PartitionContext& context() { return context_; }
   Partition* find(const TopicPartitionId& id);
   void publish_changes(Partition& partition);
-  void wake_fetches(const TopicPartitionId& id) { wake(watches_.on_change(id)); }
+  void wake_fetches(const TopicPartitionId& id);
 
   /// See Shard::awaits_followers.
   [[nodiscard]] bool awaits_followers() const;
@@ -146,11 +153,13 @@ class PartitionHost {
   void mark_active(Partition& partition);
   void on_second();
   void apply_retention();
-  void wake(const std::vector<ReplyAddress>& fetches);
   void remove_unassigned(const std::optional<std::set<TopicPartitionId>>& scope,
                          const std::set<TopicPartitionId>& kept,
                          const RoleElsewhere& role_elsewhere);
+  Partition& add(const TopicPartitionId& id, std::string topic, std::unique_ptr<storage::Log> log);
   void remove(const TopicPartitionId& id);
+  void forget(Partition& partition);
+  void handle_read_failures();
   void redirect_clients();
   void report_corrupt_replicas();
   void publish_offline(std::set<TopicPartitionId> offline);
@@ -162,10 +171,10 @@ class PartitionHost {
   const Duration replica_lag_max_;
   const std::uint64_t unwritten_bytes_max_;
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
-  std::map<TopicPartitionId, std::uint64_t> unwritten_;  // only partitions with unwritten bytes
-  std::uint64_t unwritten_bytes_ = 0;                    // their sum
-  std::set<TopicPartitionId> with_waiters_;
-  std::set<TopicPartitionId> active_;  // see ShardAccount::is_active
+  absl::flat_hash_map<TopicPartitionId, Partition*> by_id_;  // the same; never iterated
+  std::uint64_t unwritten_bytes_ = 0;
+  std::set<TopicPartitionId> with_waiters_;  // or have had some since the last tick
+  std::set<TopicPartitionId> active_;        // see ShardAccount::is_active
   std::set<TopicPartitionId> offline_;
   std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
   HeldAppends held_appends_;

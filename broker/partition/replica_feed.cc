@@ -43,7 +43,7 @@ void ReplicaFeed::feed_one(Partition& partition, NodeId follower, LastRead& last
       return;
     }
     if (last.from != plan->from) {
-      auto read = storage::read_cached(*plan, memory_);
+      auto read = partition.replica().log->read_from_memory(*plan, memory_);
       if (!read && read.error().code == ErrorCode::kWouldBlock) {
         reading_.emplace(Feed(partition.replica().id, follower), Duration(0));
         if (data_class == DataClass::kCatchUp) ++catch_up_reads_[follower];

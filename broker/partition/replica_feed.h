@@ -66,6 +66,7 @@ class ReplicaFeed {
   /// read has taken kLeaderStallTime or more.
   std::vector<Feed> find_stalled_reads(Duration elapsed);
 
+  [[nodiscard]] bool has_cold() const { return !cold_.empty(); }
   std::vector<ColdFeed> take_cold() { return std::exchange(cold_, {}); }
   [[nodiscard]] std::string describe() const;
 

@@ -110,6 +110,9 @@ PlannedRead plan_fetch(LocalReplica& replica, const PartitionFetch& part,
   read.part.diverging = find_divergence(replica, part);
   if (read.part.diverging || part.is_redirected) return read;
   read.part.has_more = plan->has_value();
+  // Records above the high watermark can be truncated, which fires no watch.
+  if (!read.part.has_more && offset >= limit && offset <= read.part.high_watermark)
+    read.part.idle_offset = part.offset;
   if (max_bytes > 0) read.plan = std::move(*plan);
   return read;
 }

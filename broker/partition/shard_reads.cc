@@ -126,6 +126,8 @@ void ShardReads::finish(OffsetSearch search, Result<storage::FoundRecord> found)
 }
 
 void ShardReads::start_requested_reads() {
+  if (!feed_.has_cold() && context_.truncations.empty() && context_.conditions.scans.empty())
+    return;
   for (auto& cold : feed_.take_cold()) {
     auto plan = cold.plan;
     const bool is_catch_up = cold.data_class == DataClass::kCatchUp;
@@ -133,7 +135,6 @@ void ShardReads::start_requested_reads() {
   }
   for (auto& truncation : std::exchange(context_.truncations, {}))
     start_cold(std::move(truncation.plan), Truncation{truncation.id}, undelayed_reads_);
-  if (context_.conditions.scans.empty()) return;
   for (const KeyScan& scan : std::exchange(context_.conditions.scans, {}))
     start_cold(scan, scan, undelayed_reads_);
 }

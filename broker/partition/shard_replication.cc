@@ -4,6 +4,20 @@
 #include "broker/topic_traits.h"
 
 namespace millrace::broker {
+namespace {
+
+/// `is_member` says whether `set` has the id, which saves most lookups.
+void set_membership(std::set<TopicPartitionId>& set, const TopicPartitionId& id, bool& is_member,
+                    bool has_to_be_member) {
+  if (std::exchange(is_member, has_to_be_member) == has_to_be_member) return;
+  if (has_to_be_member) {
+    set.insert(id);
+  } else {
+    set.erase(id);
+  }
+}
+
+}  // namespace
 
 LeaderReplication* ShardReplication::find_leader(const TopicPartitionId& id) const {
   Partition* const partition = find_(id);
@@ -60,18 +74,14 @@ void ShardReplication::on_stream(const ReplicaStreamChanged& changed,
 void ShardReplication::after(Partition& partition) {
   const TopicPartitionId& id = partition.replica().id;
   LeaderRole* const leader = partition.leader();
-  if (leader != nullptr && !leader->replication().followers().sessions().empty()) {
-    unsettled_.insert(id);
+  const bool has_followers =
+      leader != nullptr && !leader->replication().followers().sessions().empty();
+  set_membership(unsettled_, id, partition.account().is_unsettled, has_followers);
+  if (has_followers) {
     feed_.feed(partition);
     schedule_offsets(partition.replica(), leader->replication());
-  } else {
-    unsettled_.erase(id);
   }
-  if (partition.needs_ticks()) {
-    ticking_.insert(id);
-  } else {
-    ticking_.erase(id);
-  }
+  set_membership(ticking_, id, partition.account().is_ticking, partition.needs_ticks());
 }
 
 void ShardReplication::schedule_offsets(const LocalReplica& replica, LeaderReplication& leader) {
@@ -144,7 +154,11 @@ bool ShardReplication::check_isr(Partition& partition) {
 }
 
 void ShardReplication::check_isrs() {
-  std::erase_if(unsettled_, [this](const TopicPartitionId& id) { return check_isr(*find_(id)); });
+  std::erase_if(unsettled_, [this](const TopicPartitionId& id) {
+    Partition& partition = *find_(id);
+    partition.account().is_unsettled = !check_isr(partition);
+    return !partition.account().is_unsettled;
+  });
   const auto self = context_.brokers.find(context_.node);
   if (self == context_.brokers.end()) return;
   if (auto command = isr_requests_.take_command(context_.node, self->second.epoch))

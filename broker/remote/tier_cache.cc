@@ -53,7 +53,6 @@ void TierCache::finish(const storage::TierEntry& entry, Result<Value> value) {
   }
   slot.charge.resize(bytes);
   slot.used_at = io_.now();
-  if (!slot.waiting.empty()) ++wake_count_;
   for (const TopicPartitionId& id : std::exchange(slot.waiting, {})) io_.wake(id);
 }
 
@@ -185,7 +184,6 @@ void TierCache::on_tick() {
          .idle_indexes = lacks_indexes,
          .idle_blocks = blocks.available() == 0});
   if (without_memory_.empty() || loads_ >= kRemoteLoadsMax) return;
-  ++wake_count_;
   for (const TopicPartitionId& id : std::exchange(without_memory_, {})) io_.wake(id);
 }
 

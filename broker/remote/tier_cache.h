@@ -37,8 +37,6 @@ class TierCache {
 
   void on_tick();
   [[nodiscard]] MonotonicTime now() const { return io_.now(); }
-  /// Grows whenever partitions are woken.
-  [[nodiscard]] std::uint64_t wake_count() const { return wake_count_; }
 
  private:
   using Key = std::pair<std::string, std::uint64_t>;
@@ -78,7 +76,6 @@ class TierCache {
   std::map<Key, Slot> slots_;
   std::set<TopicPartitionId> without_memory_;
   std::size_t loads_ = 0;
-  std::uint64_t wake_count_ = 0;
   bool has_read_slots_ = false;
 };
 

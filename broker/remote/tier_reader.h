@@ -40,7 +40,6 @@ class TierReader {
 
   /// The partition has left this shard, or has no tier any more.
   void forget(const TopicPartitionId& id) { manifests_.erase(id); }
-  [[nodiscard]] std::uint64_t wake_count() const { return cache_.wake_count(); }
 
  private:
   struct ReadAhead {

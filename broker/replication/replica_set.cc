@@ -45,17 +45,16 @@ void ReplicaSet::restart(NodeId node, Offset end) {
 
 Offset ReplicaSet::high_watermark(Offset before) const {
   if (!has_min_isr() && !planted(Bug::kMinIsrIgnored)) return before;
-  std::set<NodeId> counted = isr_;
-  if (!planted(Bug::kAdditionNotCounted)) counted.insert(additions_.begin(), additions_.end());
-  if (planted(Bug::kRemovalNotCounted))
-    std::erase_if(counted, [&](NodeId node) { return removals_.contains(node); });
-  if (counted.empty()) return before;
-  Offset lowest(INT64_MAX);
-  for (const NodeId node : counted) {
-    const auto end = ends_.find(node);
-    lowest = std::min(lowest, end == ends_.end() ? kNoOffset : end->second);
-  }
-  return std::max(before, lowest);
+  std::optional<Offset> lowest;
+  const auto count = [&](NodeId node) {
+    if (planted(Bug::kRemovalNotCounted) && removals_.contains(node)) return;
+    const auto found = ends_.find(node);
+    const Offset end = found == ends_.end() ? kNoOffset : found->second;
+    lowest = std::min(end, lowest.value_or(end));
+  };
+  std::ranges::for_each(isr_, count);
+  if (!planted(Bug::kAdditionNotCounted)) std::ranges::for_each(additions_, count);
+  return std::max(before, lowest.value_or(before));
 }
 
 std::string ReplicaSet::describe() const {

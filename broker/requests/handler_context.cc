@@ -7,7 +7,7 @@ namespace millrace::broker {
 HandlerContext::HandlerContext(ShardContext& shard, std::span<const ApiEntry> apis)
     : shard_(shard),
       apis_(apis),
-      fetch_sessions_(Random(shard.config.seed), kFetchSessionsMax,
+      fetch_sessions_(shard.index, shard.output, Random(shard.config.seed), kFetchSessionsMax,
                       shard.limits.fetch_session_partitions()) {}
 
 TopicCounters& HandlerContext::topic_counters(const std::string& topic) {

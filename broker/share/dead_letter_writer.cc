@@ -99,7 +99,7 @@ void DeadLetterWriter::read_originals(Offset from) {
     request_.reset();
     const PartitionFetchResult& fetched = response.parts.front();
     if (fetched.log_start > from) return read_originals(fetched.log_start);
-    if (fetched.remote_loads) return pause(kShareRetry, "");
+    if (fetched.is_loading) return pause(kShareRetry, "");
     if (fetched.error)
       return pause(kDeadLetterRetry, "the records cannot be read: " + fetched.error->message);
     // A new leader may not know yet that the records are committed.

@@ -124,7 +124,7 @@ void ShareReader::on_read(Job& job, Offset from, const PartitionFetchResult& fet
 }
 
 void ShareReader::on_read_error(Job& job, Offset from, const PartitionFetchResult& fetched) {
-  if (fetched.remote_loads) {
+  if (fetched.is_loading) {
     is_paused_ = true;
     return;
   }
@@ -152,7 +152,7 @@ void ShareReader::watch(Offset drained_at, Offset high_watermark) {
     if (!planted(Bug::kWakeUpLost)) drained_at_ = kNoOffset;
     on_change_();
   });
-  shard_.output.send(shard_.index, WatchRequest{*watch_, {{id_, high_watermark}}});
+  shard_.output.send(shard_.index, WatchRequest{*watch_, id_, high_watermark});
 }
 
 void ShareReader::cancel_watch() {

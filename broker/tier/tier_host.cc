@@ -89,6 +89,7 @@ void TierHost::finish_event() {
   PartitionContext& requests = context_.partitions.context();
   // A LeaderTier must not outlive its partition by an event.
   for (const TopicPartitionId& id : context_.shard.output.released_partitions) advance(id);
+  if (requests.awaiting_tier.empty() && requests.remote_lookups.empty()) return;
   for (const TopicPartitionId& id : std::exchange(requests.awaiting_tier, {})) advance(id);
   for (const OffsetLookupRequest& request : std::exchange(requests.remote_lookups, {}))
     lookups_.start(request);

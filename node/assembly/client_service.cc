@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "broker/memory_limits.h"
 #include "controller/metadata/effective_settings.h"
 #include "node/assembly/drain.h"
 #include "node/assembly/foundation.h"
@@ -188,7 +189,8 @@ void ClientService::make_shards(const Options& options) {
         listener_options_.memory[MemoryUse::kFetches],
         [this](const ZoneTrafficTables& bytes) { zone_traffic_.add(bytes, around_.clock.now()); },
         [this] { return zone_traffic_.rates(around_.clock.now()); },
-        tier_memory};
+        tier_memory,
+        broker::MemoryLimits(config.settings, config.loops).recent_batch_bytes()};
     shards_.push_back(std::make_unique<ShardHost>(broker::ShardIndex(static_cast<std::uint16_t>(i)),
                                                   shard, *loops_[i], around_.clock, around_.pool,
                                                   around_.files, read_throttle_, aws_identities_));
@@ -374,7 +376,9 @@ void ClientService::deliver(std::vector<storage::WriterEvent> events) {
       continue;
     }
     const auto shard = broker::shard_of(log_of(event), shards_.size());
-    reports[shard.value()].events.push_back(std::move(event));
+    auto& reported = reports[shard.value()].events;
+    if (reported.empty()) reported.reserve(events.size() / shards_.size() + 1);
+    reported.push_back(std::move(event));
   }
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     if (reports[i].events.empty()) continue;

@@ -8,6 +8,17 @@
 #include "node/loops/threads.h"
 
 namespace millrace::node {
+namespace {
+
+/// Keeps the vector's memory for the next tasks, unless a burst has made it large.
+void run_and_clear(std::vector<Task>& tasks) {
+  constexpr std::size_t kKeptTasksMax = 1'024;
+  for (Task& task : tasks) std::move(task)();
+  tasks.clear();
+  if (tasks.capacity() > kKeptTasksMax) tasks.shrink_to_fit();
+}
+
+}  // namespace
 
 Loop::Loop(std::string name)
     : name_(std::move(name)), context_(std::make_unique<boost::asio::io_context>(1)) {}
@@ -38,7 +49,8 @@ void Loop::run_posted() {
   will_end_turn_ = true;
   // A stop asked for by one of the tasks still lets the others of the burst run: they were posted
   // before, and whoever posted them cannot know.
-  for (auto& task : mailbox_.take()) std::move(task)();
+  running_ = mailbox_.take(std::move(running_));
+  run_and_clear(running_);
   end_turn();
 }
 
@@ -52,8 +64,9 @@ void Loop::end_turn() {
   // tasks that add tasks would starve the sockets.
   constexpr int kPassesMax = 3;
   will_end_turn_ = true;
-  for (int pass = 0; pass < kPassesMax; ++pass) {
-    for (auto& task : std::exchange(end_of_turn_, {})) std::move(task)();
+  for (int pass = 0; pass < kPassesMax && !end_of_turn_.empty(); ++pass) {
+    running_.swap(end_of_turn_);
+    run_and_clear(running_);
   }
   will_end_turn_ = !end_of_turn_.empty();
   if (will_end_turn_) boost::asio::post(*context_, [this] { end_turn(); });

@@ -51,6 +51,7 @@ class Loop final : public Executor {
   std::unique_ptr<boost::asio::io_context> context_;
   Mailbox mailbox_;
   std::vector<Task> end_of_turn_;
+  std::vector<Task> running_;  // empty between turns
   bool will_end_turn_ = false;
   std::thread thread_;
 };

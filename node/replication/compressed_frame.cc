@@ -92,7 +92,7 @@ Status FrameDecompressor::take_chunk(ByteView& chunks, MutableByteView& rest) {
   chunks = chunks.subspan(kChunkHeaderBytes + stored_bytes);
   rest = rest.subspan(plain_bytes);
   if (kind == ChunkKind::kPlain && stored_bytes == plain_bytes) {
-    std::ranges::copy(stored, into.begin());
+    std::copy_n(stored.data(), stored.size(), into.data());
     return {};
   }
   if (slot >= slots_.size()) return corrupt_frame("a chunk names no slot");

@@ -28,6 +28,18 @@ std::uint32_t number_of(DataClass data_class) {
   return static_cast<std::uint32_t>(data_class);
 }
 
+/// The header of a frame with a few parts needs no allocation.
+class HeaderArena {
+ public:
+  wire::Header* make_header() {
+    return google::protobuf::Arena::CreateMessage<wire::Header>(&arena_);
+  }
+
+ private:
+  alignas(8) std::array<char, 4096> first_block_;
+  google::protobuf::Arena arena_{first_block_.data(), first_block_.size()};
+};
+
 // --- Writing ---
 
 struct PutTransactionBody {
@@ -359,8 +371,8 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
 
 BytesChain encode(const ReplicaFrame& frame) {
   CHECK(frame.messages.size() <= kPartsPerFrameMax);
-  google::protobuf::Arena arena;
-  auto* const header = google::protobuf::Arena::CreateMessage<wire::Header>(&arena);
+  HeaderArena arena;
+  wire::Header* const header = arena.make_header();
   header->set_data_class(number_of(frame.data_class));
   header->set_compression_slots(frame.compression_slots);
   header->mutable_parts()->Reserve(static_cast<int>(frame.messages.size()));
@@ -384,8 +396,8 @@ Result<ReplicaFrame> decode_replica_frame(const SharedBytes& bytes) {
   if (size > kFrameHeaderBytesMax || size > all.size() - kPrefixBytes) {
     return malformed("the header is too long");
   }
-  google::protobuf::Arena arena;
-  auto* const header = google::protobuf::Arena::CreateMessage<wire::Header>(&arena);
+  HeaderArena arena;
+  wire::Header* const header = arena.make_header();
   if (!header->ParseFromArray(all.data() + kPrefixBytes, static_cast<int>(size))) {
     return malformed("the header is damaged");
   }

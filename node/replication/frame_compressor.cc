@@ -39,7 +39,7 @@ FrameChunk FrameCompressor::chunk_for(const TopicRecords& records, std::size_t s
   if (begins) slot.stream.reset();
   SharedBytes compressed = SharedBytes::own(slot.stream.compress(records.batches));
   sample.plain_bytes += records.batches.size();
-  sample.compressed_bytes += compressed.size();
+  sample.compressed_bytes += compressed.size() + kChunkOverheadBytes;
   if (sample.plain_bytes >= kSampleBytes) {
     const bool shrinks = sample.compressed_bytes < sample.plain_bytes / 10 * 9;
     sample = {.bytes_to_skip = shrinks ? 0 : kSkippedSamples * sample.plain_bytes};

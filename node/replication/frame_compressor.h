@@ -27,6 +27,8 @@ class FrameCompressor {
   /// many bytes.
   static constexpr std::size_t kSampleBytes = 64 << 10;
   static constexpr std::size_t kSkippedSamples = 100;
+  /// The headers that a compressed frame with one chunk of records has, and a plain one lacks.
+  static constexpr std::size_t kChunkOverheadBytes = 33;
   /// All samples are forgotten when more topics have one.
   static constexpr std::size_t kSampledTopicsMax = 4096;
   /// A topic keeps its slot while it uses it this often. The others take turns in the last slot.

@@ -193,7 +193,9 @@ void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> m
   std::vector<std::vector<broker::ReplicaMessage>> by_shard(shards_.size());
   for (auto& message : messages) {
     const auto shard = broker::shard_of(partition_of(message), shards_.size());
-    by_shard[shard.value()].push_back(std::move(message));
+    auto& delivered = by_shard[shard.value()];
+    if (delivered.empty()) delivered.reserve(messages.size() / shards_.size() + 1);
+    delivered.push_back(std::move(message));
   }
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     if (by_shard[i].empty()) continue;

@@ -1,5 +1,7 @@
 #include "node/replication/send_queue.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 
 namespace millrace::node {
@@ -58,6 +60,7 @@ ReplicaFrame SendQueue::pop() {
   const bool in_sync = !lanes_[0].empty();
   auto& lane = lanes_[in_sync ? 0 : 1];
   ReplicaFrame frame{in_sync ? DataClass::kInSync : DataClass::kCatchUp, {}};
+  frame.messages.reserve(std::min(lane.size(), kPartsPerFrameMax));
   std::size_t bytes = 0;
   while (!lane.empty() && frame.messages.size() < kPartsPerFrameMax) {
     const auto cost = cost_of(lane.front());

@@ -19,6 +19,18 @@ broker::Reply local_refusal(const char* reason) {
   return {broker::Reply::Kind::kClose, {}, reason};
 }
 
+/// Moves the items into a vector of their size. `items` keeps its memory for the next turn, unless
+/// a burst has made it large.
+template <class Item>
+std::vector<Item> take_all(std::vector<Item>& items) {
+  constexpr std::size_t kKeptItemsMax = 256;
+  if (items.capacity() > kKeptItemsMax) return std::exchange(items, {});
+  std::vector<Item> taken(std::make_move_iterator(items.begin()),
+                          std::make_move_iterator(items.end()));
+  items.clear();
+  return taken;
+}
+
 }  // namespace
 
 struct ShardHost::Timer {
@@ -290,13 +302,12 @@ void ShardHost::end_turn_later() {
 
 void ShardHost::end_turn() {
   end_turn_scheduled_ = false;
-  if (!writes_.empty()) exits_.write(std::exchange(writes_, {}));
+  if (!writes_.empty()) exits_.write(take_all(writes_));
   for (const auto& id : std::exchange(released_partitions_, {})) exits_.release_partition(id);
-  if (!replica_messages_.empty() && exits_.replicate)
-    exits_.replicate(std::exchange(replica_messages_, {}));
+  if (!replica_messages_.empty() && exits_.replicate) exits_.replicate(take_all(replica_messages_));
   for (std::size_t to = 0; to < outboxes_.size(); ++to) {
     if (outboxes_[to].empty()) continue;
-    auto messages = std::exchange(outboxes_[to], {});
+    auto messages = take_all(outboxes_[to]);
     if (shards_[to] == this) {
       receive(std::move(messages));
     } else {

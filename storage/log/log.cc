@@ -6,6 +6,7 @@
 
 #include "proto/kafka/records/assign.h"
 #include "storage/log/retention.h"
+#include "storage/planted.h"
 #include "storage/segment/sum.h"
 
 namespace millrace::storage {
@@ -147,6 +148,8 @@ void Log::add_batch(AppendOp& op, const kafka::BatchHeader& header, ByteView hea
   segments_.add_batch(header, checksum, config().index_interval_bytes);
   if (header.producer_id != kNoProducerId) producers_.add_batch(header, batch, now);
   appended_bytes_ += header.total_bytes();
+  newest_batch_ = fills_recent_ ? recent_->add(newest_batch_, header, header_bytes, batch)
+                                : RecentBatches::Link();
 }
 
 /// The file is written with the first record, because recovery drops an epoch without records.
@@ -157,10 +160,11 @@ void Log::start_epoch(LeaderEpoch epoch) {
 /// Runs before the batches are appended: a checkpoint in between must not move the recovery point
 /// past the start of an epoch that only the batches record.
 void Log::record_leader_epochs(std::span<const ReplicatedBatch> batches) {
-  const LeaderEpochCache before = epochs_;
+  bool has_changed = has_unsaved_epochs_;
   for (const ReplicatedBatch& batch : batches)
-    epochs_.assign(batch.header.leader_epoch, batch.header.base_offset);
-  if (epochs_.entries() != before.entries() || has_unsaved_epochs_) write_epochs();
+    has_changed =
+        epochs_.assign(batch.header.leader_epoch, batch.header.base_offset) || has_changed;
+  if (has_changed) write_epochs();
 }
 
 void Log::write_epochs() {
@@ -197,6 +201,13 @@ Result<std::optional<ReadPlan>> Log::plan_read(Offset from, Offset limit, std::s
   std::optional plan(segments_.plan_read(ref(), number, from, limit, max_bytes));
   plan->loaded_index_bytes_max = config().loaded_index_bytes_max;
   return plan;
+}
+
+Result<ReadResult> Log::read_from_memory(const ReadPlan& plan, ReadMemory& memory) const {
+  if (recent_ != nullptr) {
+    if (auto read = recent_->read(newest_batch_, plan, memory)) return std::move(*read);
+  }
+  return read_cached(plan, memory);
 }
 
 std::vector<ReadPlan> Log::plan_find_by_time(TimestampMs timestamp, Offset limit) {
@@ -295,6 +306,7 @@ TruncationPlan Log::plan_truncate(Offset end, TimestampMs now) {
 void Log::begin_truncation(Offset end) {
   writes_.begin_generation();
   context_.is_truncating = true;
+  if (!planted(Bug::kRecentBatchesKept)) newest_batch_ = {};
   durable_end_ = std::min(durable_end_, end);
   written_end_ = end;
   high_watermark_ = std::min(high_watermark_, end);
@@ -382,6 +394,7 @@ void Log::roll() {
   if (segments_.active().bytes == 0 || truncating()) return;
   seal_active();
   segments_.roll(directory());
+  newest_batch_ = {};
   checkpointed_bytes_ = 0;
   writes_.add(CreateSegmentOp{ref(), segments_.active().files, config().preallocate_bytes});
   producers_.take_snapshot(writes_);
@@ -472,6 +485,7 @@ void Log::on_write_failed(const LogWriteFailed& event) {
             "a failed write did not start at the written end of the log");
   writes_.on_write_failed();
   segments_.undo_unwritten(written_end_);
+  newest_batch_ = {};
   checkpointed_bytes_ = segments_.active().saved_bytes;
   producers_.undo_unwritten(written_end_);
   epochs_.truncate_from_end(written_end_ + 1);  // the leader's epoch stays, even without records

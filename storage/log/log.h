@@ -14,6 +14,7 @@
 #include "storage/log/log_compactor.h"
 #include "storage/log/log_producers.h"
 #include "storage/log/log_state.h"
+#include "storage/log/recent_batches.h"
 #include "storage/log/replicated_run.h"
 #include "storage/log/truncation.h"
 #include "storage/log/write_queue.h"
@@ -108,6 +109,12 @@ class Log {
   [[nodiscard]] const std::optional<Error>& refusal() const { return context_.refusal; }
   /// Allows appends again after on_write_failed(); a fenced log stays fenced.
   void resume();
+  /// Later appends copy their batches into `recent`, which outlives the log, while `is_filling` is
+  /// set. Requires: `recent` is always the same.
+  void use_recent_batches(RecentBatches& recent, bool is_filling) {
+    recent_ = &recent;
+    fills_recent_ = is_filling;
+  }
   /// Counted since the log was opened.
   [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_; }
 
@@ -117,6 +124,9 @@ class Log {
   /// batch. Returns nullopt if there is none. Errors: kOffsetOutOfRange outside [log_start,
   /// log_end], kStorageError at or above corruption.
   Result<std::optional<ReadPlan>> plan_read(Offset from, Offset limit, std::size_t max_bytes);
+  /// Like read_cached(), but takes the batches from the RecentBatches if that has them. Requires:
+  /// the log has not changed since it made the plan.
+  Result<ReadResult> read_from_memory(const ReadPlan& plan, ReadMemory& memory) const;
   /// Returns plans for find_by_time() to try in order, until one finds a record.
   [[nodiscard]] std::vector<ReadPlan> plan_find_by_time(TimestampMs timestamp, Offset limit);
   /// Whether the plan's records were truncated, deleted or compacted. If so, the caller ignores the
@@ -242,6 +252,10 @@ class Log {
   LeaderEpochCache epochs_;
   bool has_unsaved_epochs_ = false;  // after start_epoch(), or a change during a truncation
   ScrubProgress scrub_;
+  RecentBatches* recent_ = nullptr;
+  bool fills_recent_ = false;
+  // The last batch. Its links stay within the active segment, which compaction does not change.
+  RecentBatches::Link newest_batch_;
   Offset written_end_ = log_end();
   Offset durable_end_ = log_end();
   Offset durable_log_start_ = log_start();

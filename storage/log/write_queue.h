@@ -19,7 +19,10 @@ class WriteQueue {
   [[nodiscard]] const LogRef& ref() const { return ref_; }
   [[nodiscard]] bool empty() const { return ops_.empty(); }
 
-  void add(WriteOp&& op) { ops_.push_back(std::move(op)); }
+  void add(WriteOp&& op) {
+    if (ops_.empty()) ops_.reserve(2);  // an append, and the high watermark
+    ops_.push_back(std::move(op));
+  }
   void replace_file(std::string path, std::string_view text) {
     add(ReplaceFileOp{ref_, std::move(path), {text.begin(), text.end()}});
   }

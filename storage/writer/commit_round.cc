@@ -44,6 +44,13 @@ class DirectoryWriter::Round final : public CommitRound {
     return !status && status.error().code == ErrorCode::kNoSpace;
   }
 
+  void reserve(std::size_t log_count) {
+    logs.reserve(log_count);
+    record.ends.reserve(log_count);
+    record.extents.reserve(log_count);
+    record.sums.reserve(log_count);
+  }
+
   std::vector<RoundLog> logs;
   std::vector<std::shared_ptr<File>> sync_files;
   std::vector<std::string> sync_directories;
@@ -71,7 +78,10 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   std::size_t scarce_syncs = 0;
   Admission admission{.shrinking_logs = file_changes_.log_count(),
                       .is_checkpoint_waiting = !changing_.empty() && wants_checkpoint()};
-  std::vector<TopicPartitionId> taken;
+  std::vector<WriterLog*> taken;
+  const std::size_t expected_logs = std::min<std::size_t>(waiting_.size(), 256);
+  taken.reserve(expected_logs);
+  round->reserve(expected_logs);
   for (const TopicPartitionId& id : waiting_) {
     WriterLog& log = logs_.at(id);
     if (!admits(log, admission)) continue;
@@ -90,9 +100,10 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     const std::uint64_t cost = sums_bytes + 512 + (through_journal ? log.pending_bytes : 0);
     if (!taken.empty() && journal_bytes_used + cost > budget) break;
     journal_bytes_used += cost;
-    taken.push_back(id);
+    taken.push_back(&log);
     JournalRecord& into = round->record;
     const auto move_into = [](auto& to, auto& from) {
+      if (from.empty()) return;
       to.insert(to.end(), std::make_move_iterator(from.begin()),
                 std::make_move_iterator(from.end()));
       from.clear();
@@ -127,14 +138,14 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
     journal_full_ = true;
     return start_round_of_removals();
   }
-  for (const TopicPartitionId& id : taken) {
-    WriterLog& log = logs_.at(id);
+  for (std::size_t i = 0; i < taken.size(); ++i) {
+    WriterLog& log = *taken[i];
     log.pending = {};
     log.pending_bytes = 0;
     if (std::exchange(log.flushing, false)) log.has_memory_writes = false;
     log.dirty.clear();
     log.urgent_snapshot.clear();
-    waiting_.erase(id);
+    waiting_.erase(round->record.ends[i].id);
   }
   return begin(std::move(round));
 }
@@ -234,6 +245,7 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
   must_refill_reserve_ = must_refill_reserve_ || round.snapshots.has_borrowed_space();
   // A checkpoint may still write an older snapshot of the same name over the round's.
   if (!round.began_during_checkpoint) round.snapshots.erase_written(deferred_);
+  events_.reserve(events_.size() + round.logs.size());
   for (RoundLog& each : round.logs) {
     const auto found = logs_.find(each.ref.id);
     if (found == logs_.end()) continue;

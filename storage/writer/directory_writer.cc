@@ -102,11 +102,8 @@ void DirectoryWriter::execute(WriterLog& log, AppendOp& op) {
   const auto opened = log.open_segment(files_, op.segment);
   if (!opened) return fence(opened.error());
   WriterSegment* const state = *opened;
-  std::vector<ByteView> pieces;
-  pieces.reserve(op.bytes.pieces().size());
-  for (const auto& piece : op.bytes.pieces()) pieces.push_back(piece.view());
   state->unsynced = true;  // also for the truncation after a failed write
-  if (const auto written = op.segment->log->write_at(op.position, pieces); !written) {
+  if (const auto written = op.segment->log->write_at(op.position, op.bytes.views()); !written) {
     return write_failed(log, op, written.error());
   }
   counters_.bytes_written += op.bytes.size();

@@ -236,9 +236,7 @@ Status Journal::append(const JournalRecord& record) {
     other_free_ = false;
   }
   const BytesChain chain = encode_journal_record(record, filling_, sequence_);
-  std::vector<ByteView> pieces;
-  for (const auto& piece : chain.pieces()) pieces.push_back(piece.view());
-  RETURN_IF_ERROR(files_[current_]->write_at(position_, pieces));
+  RETURN_IF_ERROR(files_[current_]->write_at(position_, chain.views()));
   RETURN_IF_ERROR(files_[current_]->sync());
   position_ += padded;
   ++sequence_;

@@ -19,23 +19,29 @@ static_assert(kDataBytesAt + 8 == kJournalHeaderBytes);
 constexpr std::size_t kIdBytes = Uuid::kBytes + 4;
 constexpr std::size_t kSumBytes = 8;
 
+/// Writes into memory that is large enough.
 class MetaWriter {
  public:
+  explicit MetaWriter(MutableByteView room) : room_(room) {}
+
   template <class T>
   void put(T value) {
-    bytes_.resize(bytes_.size() + sizeof(T));
-    store_be(bytes_.data() + bytes_.size() - sizeof(T), value);
+    store_be(take(sizeof(T)), value);
   }
   void put(const TopicPartitionId& id) {
-    const auto& topic = id.topic_id.uuid().bytes();
-    bytes_.insert(bytes_.end(), topic.begin(), topic.end());
+    std::memcpy(take(Uuid::kBytes), id.topic_id.uuid().bytes().data(), Uuid::kBytes);
     put(id.partition.value());
   }
   void count(std::size_t count) { put(static_cast<std::uint32_t>(count)); }
-  std::vector<std::uint8_t> take() { return std::move(bytes_); }
+  [[nodiscard]] bool is_full() const { return room_.empty(); }
 
  private:
-  std::vector<std::uint8_t> bytes_;
+  std::uint8_t* take(std::size_t count) {
+    CHECK(count <= room_.size());
+    return std::exchange(room_, room_.subspan(count)).data();
+  }
+
+  MutableByteView room_;
 };
 
 /// After a read past the end everything reads as zero, and ok() is false.
@@ -76,8 +82,26 @@ class MetaReader {
   bool ok_ = true;
 };
 
-std::vector<std::uint8_t> encode_meta(const JournalRecord& record) {
-  MetaWriter out;
+std::uint64_t meta_bytes_of(const JournalRecord& record) {
+  constexpr std::size_t kListCounts = 5;
+  std::uint64_t bytes = kListCounts * 4;
+  bytes += record.cuts.size() * (kIdBytes + 24) + record.starts.size() * (kIdBytes + 8);
+  bytes += record.extents.size() * (kIdBytes + 32);
+  for (const auto& sums : record.sums) bytes += kIdBytes + 12 + sums.entries.size() * kSumBytes;
+  bytes += record.ends.size() * (kIdBytes + 8);
+  if (!record.restarts.empty() || !record.compactions.empty())
+    bytes += 4 + record.restarts.size() * (kIdBytes + 24);
+  if (!record.compactions.empty()) bytes += 4 + record.compactions.size() * (kIdBytes + 40);
+  return bytes;
+}
+
+std::uint64_t data_bytes_of(const JournalRecord& record) {
+  std::uint64_t bytes = 0;
+  for (const auto& extent : record.extents) bytes += extent.bytes.size();
+  return bytes;
+}
+
+void encode_meta(const JournalRecord& record, MetaWriter& out) {
   out.count(record.cuts.size());
   for (const auto& cut : record.cuts) {
     out.put(cut.id);
@@ -114,7 +138,7 @@ std::vector<std::uint8_t> encode_meta(const JournalRecord& record) {
     out.put(end.end.value());
   }
   // As programs wrote it that had neither.
-  if (record.restarts.empty() && record.compactions.empty()) return out.take();
+  if (record.restarts.empty() && record.compactions.empty()) return;
   out.count(record.restarts.size());
   for (const auto& restart : record.restarts) {
     out.put(restart.id);
@@ -122,7 +146,7 @@ std::vector<std::uint8_t> encode_meta(const JournalRecord& record) {
     out.put(restart.number);
     out.put(restart.damaged_from.value());
   }
-  if (record.compactions.empty()) return out.take();
+  if (record.compactions.empty()) return;
   out.count(record.compactions.size());
   for (const auto& compaction : record.compactions) {
     out.put(compaction.id);
@@ -132,7 +156,6 @@ std::vector<std::uint8_t> encode_meta(const JournalRecord& record) {
     out.put(compaction.marks.reason_end.value());
     out.put(compaction.marks.purged_end.value());
   }
-  return out.take();
 }
 
 /// Fills all but the extents' bytes; their sizes go to `sizes`.
@@ -196,43 +219,31 @@ bool decode_meta(ByteView bytes, JournalRecord& record, std::vector<std::uint64_
 }  // namespace
 
 std::uint64_t journal_bytes(const JournalRecord& record) {
-  constexpr std::size_t kListCounts = 5;
-  std::uint64_t bytes = kJournalHeaderBytes + kListCounts * 4;
-  bytes += record.cuts.size() * (kIdBytes + 24) + record.starts.size() * (kIdBytes + 8);
-  for (const auto& extent : record.extents) bytes += kIdBytes + 32 + extent.bytes.size();
-  for (const auto& sums : record.sums) bytes += kIdBytes + 12 + sums.entries.size() * kSumBytes;
-  bytes += record.ends.size() * (kIdBytes + 8);
-  if (!record.restarts.empty() || !record.compactions.empty())
-    bytes += 4 + record.restarts.size() * (kIdBytes + 24);
-  if (!record.compactions.empty()) bytes += 4 + record.compactions.size() * (kIdBytes + 40);
+  const std::uint64_t bytes = kJournalHeaderBytes + meta_bytes_of(record) + data_bytes_of(record);
   return (bytes + kJournalAlignment - 1) / kJournalAlignment * kJournalAlignment;
 }
 
 BytesChain encode_journal_record(const JournalRecord& record, std::uint64_t filling,
                                  std::uint64_t sequence) {
-  const std::vector<std::uint8_t> meta = encode_meta(record);
-  std::uint64_t data_bytes = 0;
-  for (const auto& extent : record.extents) data_bytes += extent.bytes.size();
-  std::vector<std::uint8_t> head(kJournalHeaderBytes);
+  const std::uint64_t meta_bytes = meta_bytes_of(record);
+  std::vector<std::uint8_t> head(kJournalHeaderBytes + meta_bytes);
+  MetaWriter meta(MutableByteView(head).subspan(kJournalHeaderBytes));
+  encode_meta(record, meta);
+  CHECK(meta.is_full());
   store_be(head.data() + kMagicAt, kMagic);
   store_be(head.data() + kFillingAt, filling);
   store_be(head.data() + kSequenceAt, sequence);
-  store_be(head.data() + kMetaBytesAt, static_cast<std::uint64_t>(meta.size()));
-  store_be(head.data() + kDataBytesAt, data_bytes);
-  head.insert(head.end(), meta.begin(), meta.end());
+  store_be(head.data() + kMetaBytesAt, meta_bytes);
+  store_be(head.data() + kDataBytesAt, data_bytes_of(record));
   std::uint32_t crc = crc32c(ByteView(head).subspan(kFillingAt));
-  BytesChain data;
   for (const auto& extent : record.extents) {
-    for (const auto& piece : extent.bytes.pieces()) {
-      crc = crc32c(piece.view(), crc);
-      data.append(piece);
-    }
+    for (const auto& piece : extent.bytes.pieces()) crc = crc32c(piece.view(), crc);
   }
   store_be(head.data() + kCrcAt, crc);
   BytesChain chain(SharedBytes::own(std::move(head)));
-  chain.append(std::move(data));
-  CHECK(chain.size() <= journal_bytes(record) &&
-        journal_bytes(record) - chain.size() < kJournalAlignment);
+  for (const auto& extent : record.extents) {
+    for (const auto& piece : extent.bytes.pieces()) chain.append(piece);
+  }
   return chain;
 }
 

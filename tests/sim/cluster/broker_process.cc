@@ -123,6 +123,7 @@ void BrokerProcess::make_shards() {
     config.read_memory = &read_memory_;
     config.record_memory = record_memory;
     config.tier = tier_memory;
+    config.recent_batch_bytes = is_small ? 3'000 : 100'000;
     Line& line = lines_.emplace_back();
     line.ports = make_ports(i);
     line.shard = std::make_unique<broker::Shard>(ShardIndex(static_cast<std::uint16_t>(i)), config,

@@ -41,6 +41,7 @@ void MainWorkload::start() {
     consumers_.push_back(
         std::make_unique<Consumer>(cluster_.clients(), random_.fork(), id.partition));
   }
+  session_checker_.emplace(cluster_.clients(), random_.fork(), plan.partitions);
 }
 
 bool MainWorkload::has_written(std::uint64_t batches, MonotonicTime since) const {
@@ -95,6 +96,7 @@ void MainWorkload::check_reads() {
     must_read = cluster_.plan().is_compacted &&
                 std::ranges::any_of(consumers_, &Consumer::has_switched_nodes);
   }
+  session_checker_->finish();
   compare_replicas(cluster_);
   const auto ids = cluster_.partitions();
   for (std::size_t i = 0; i < ids.size(); ++i) {

@@ -1,17 +1,19 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "tests/sim/cluster/consumer.h"
 #include "tests/sim/cluster/producers.h"
+#include "tests/sim/cluster/session_checker.h"
 #include "tests/sim/cluster/sim_cluster.h"
 
 namespace millrace::sim {
 
-/// The clients of every run: two producers and a consumer for each partition of the main topic.
-/// Owner: the ClusterWorld.
+/// The clients of every run: two producers and a consumer for each partition of the main topic,
+/// and a SessionChecker. Owner: the ClusterWorld.
 class MainWorkload {
  public:
   MainWorkload(SimCluster& cluster, Random& random) : cluster_(cluster), random_(random) {}
@@ -36,6 +38,7 @@ class MainWorkload {
   std::vector<std::unique_ptr<PlainProducer>> plain_producers_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::vector<std::unique_ptr<Consumer>> past_consumers_;  // responses may still arrive
+  std::optional<SessionChecker> session_checker_;
 };
 
 }  // namespace millrace::sim

@@ -1,103 +1,151 @@
 #include "broker/fetch/session_cache.h"
 
+#include "broker/shard_message.h"
 #include "tests/support/catch.h"
 
 namespace millrace::broker {
 namespace {
 
-using std::chrono::seconds;
-
-constexpr std::chrono::seconds kIdle{120};
-
-std::vector<SessionPartition> partitions(std::int32_t count) {
-  std::vector<SessionPartition> made;
-  for (std::int32_t index = 0; index < count; ++index) {
-    made.emplace_back().key = {"t", {}, PartitionIndex(index)};
-  }
-  return made;
-}
+constexpr std::uint64_t kRequest = 1;
 
 MonotonicTime at(std::int64_t second) {
-  return MonotonicTime(seconds(1'000 + second));
+  return MonotonicTime(std::chrono::seconds(1'000 + second));
 }
 
-FetchSession* open(SessionCache& cache, std::int32_t count, std::int64_t second) {
-  return cache.open(false, partitions(count), at(second), at(second) - kIdle);
+void put_range(FetchSession& session, std::int32_t first, std::int32_t end) {
+  for (std::int32_t index = first; index < end; ++index)
+    session.put(session.topic({"t"}), PartitionIndex(index), {}, 100);
 }
 
-TEST_CASE("session cache: full of busy sessions there is no new one") {
-  SessionCache cache(Random(1), 2, 100);
-  const FetchSession* const first = open(cache, 1, 0);
-  const FetchSession* const second = open(cache, 1, 1);
-  REQUIRE(first->id() != second->id());
-  REQUIRE(open(cache, 1, 119) == nullptr);
-  REQUIRE(cache.size() == 2);
-  REQUIRE(cache.evictions() == 0);
+struct Cache {
+  Cache(std::size_t sessions_max, std::size_t partitions_max)
+      : cache(ShardIndex(0), output, Random(1), sessions_max, partitions_max) {}
+
+  FetchSession& create(std::int32_t partitions) {
+    FetchSession& session = cache.create(++last_token, kRequest);
+    put_range(session, 0, partitions);
+    cache.add_owner(session, ShardIndex(1));
+    return session;
+  }
+  std::int32_t open(std::int32_t partitions, std::int64_t second) {
+    FetchSession& session = create(partitions);
+    const std::int32_t id = cache.try_keep(session, false, at(second));
+    cache.release(session);
+    return id;
+  }
+  Status resume(std::int32_t id, std::int32_t epoch, std::int64_t second, bool by_id = false) {
+    ASSIGN_OR_RETURN(FetchSession* const session,
+                     cache.resume(id, epoch, by_id, kRequest, at(second)));
+    cache.release(*session);
+    return {};
+  }
+  /// The number of WatchCancel messages since the last call.
+  std::size_t take_cancellations() { return std::exchange(output.messages, {}).size(); }
+
+  ShardOutput output;
+  SessionCache cache;
+  std::uint64_t last_token = 100;
+};
+
+TEST_CASE("session cache: a cache full of busy sessions keeps no new one") {
+  Cache c(2, 100);
+  REQUIRE(c.open(1, 0) != c.open(1, 1));
+  REQUIRE(c.take_cancellations() == 0);
+  REQUIRE(c.open(1, 119) == 0);
+  REQUIRE(c.take_cancellations() == 1);
+  REQUIRE(c.cache.size() == 2);
+  REQUIRE(c.cache.evictions() == 0);
 }
 
-TEST_CASE("session cache: who was silent longest gives way") {
-  SessionCache cache(Random(1), 2, 100);
-  const std::int32_t first = open(cache, 1, 0)->id();
-  const std::int32_t second = open(cache, 1, 1)->id();
-  REQUIRE_OK(cache.resume(first, 1, false, at(60)));
-  const FetchSession* const third = open(cache, 1, 121);
-  REQUIRE(third != nullptr);
-  REQUIRE(cache.find(second) == nullptr);
-  REQUIRE(cache.find(first) != nullptr);
-  REQUIRE(cache.evictions() == 1);
-  REQUIRE(open(cache, 1, 122) == nullptr);  // the first was used at 60
+TEST_CASE("session cache: the least recently used session is evicted") {
+  Cache c(2, 100);
+  const std::int32_t first = c.open(1, 0);
+  const std::int32_t second = c.open(1, 1);
+  REQUIRE_OK(c.resume(first, 1, 60));
+  REQUIRE(c.open(1, 121) != 0);
+  REQUIRE(c.take_cancellations() == 1);
+  REQUIRE_ERROR(c.resume(second, 1, 121), ErrorCode::kFetchSessionIdNotFound);
+  REQUIRE(c.cache.evictions() == 1);
+  REQUIRE(c.open(1, 122) == 0);  // the first was used at 60
+  REQUIRE_OK(c.resume(first, 2, 122));
 }
 
-TEST_CASE("session cache: partitions of all sessions have a limit") {
-  SessionCache cache(Random(1), 10, 5);
-  REQUIRE(open(cache, 6, 0) == nullptr);
-  FetchSession* const session = open(cache, 4, 0);
-  REQUIRE(session != nullptr);
-  REQUIRE(open(cache, 2, 1) == nullptr);
-  REQUIRE(cache.partition_count() == 4);
-  const auto more = partitions(6);
-  REQUIRE(cache.put(*session, more[4]));
-  REQUIRE(cache.put(*session, more[0]));  // is there already
-  REQUIRE(cache.partition_count() == 5);
-  cache.remove(*session, more[0].key);
-  cache.remove(*session, more[0].key);
-  REQUIRE(cache.partition_count() == 4);
-  REQUIRE(cache.put(*session, more[0]));
-  const std::int32_t id = session->id();
-  REQUIRE_FALSE(cache.put(*session, more[5]));
-  REQUIRE(cache.find(id) == nullptr);  // it grew too large and is gone
-  REQUIRE(cache.partition_count() == 0);
+TEST_CASE("session cache: the partitions of all sessions have a limit") {
+  Cache c(10, 5);
+  REQUIRE(c.open(6, 0) == 0);
+  const std::int32_t id = c.open(4, 0);
+  REQUIRE(c.open(2, 1) == 0);
+  REQUIRE(c.cache.partition_count() == 4);
+  FetchSession& session = *c.cache.resume(id, 1, false, kRequest, at(1)).value();
+  put_range(session, 0, 5);
+  REQUIRE(c.cache.try_resize(session));
+  REQUIRE(c.cache.partition_count() == 5);
+  session.remove({"t"}, PartitionIndex(0));
+  session.remove({"t"}, PartitionIndex(0));
+  REQUIRE(c.cache.try_resize(session));
+  REQUIRE(c.cache.partition_count() == 4);
+  put_range(session, 0, 6);
+  REQUIRE_FALSE(c.cache.try_resize(session));
+  REQUIRE(c.cache.size() == 0);
+  REQUIRE(c.cache.partition_count() == 0);
 }
 
 TEST_CASE("session cache: epochs follow each other") {
-  SessionCache cache(Random(1), 2, 100);
-  const std::int32_t id = open(cache, 1, 0)->id();
-  REQUIRE_OK(cache.resume(id, 1, false, at(1)));
-  REQUIRE_ERROR(cache.resume(id, 1, false, at(1)), ErrorCode::kInvalidFetchSessionEpoch);
-  REQUIRE_ERROR(cache.resume(id, 3, false, at(1)), ErrorCode::kInvalidFetchSessionEpoch);
-  REQUIRE_ERROR(cache.resume(id, 2, true, at(1)), ErrorCode::kFetchSessionTopicIdError);
-  REQUIRE_OK(cache.resume(id, 2, false, at(1)));
-  cache.close(id);
-  cache.close(id);
-  REQUIRE_ERROR(cache.resume(id, 3, false, at(1)), ErrorCode::kFetchSessionIdNotFound);
-  REQUIRE(cache.partition_count() == 0);
+  Cache c(2, 100);
+  const std::int32_t id = c.open(1, 0);
+  REQUIRE_OK(c.resume(id, 1, 1));
+  REQUIRE_ERROR(c.resume(id, 1, 1), ErrorCode::kInvalidFetchSessionEpoch);
+  REQUIRE_ERROR(c.resume(id, 3, 1), ErrorCode::kInvalidFetchSessionEpoch);
+  REQUIRE_ERROR(c.resume(id, 2, 1, true), ErrorCode::kFetchSessionTopicIdError);
+  REQUIRE_OK(c.resume(id, 2, 1));
+  c.cache.close(id);
+  c.cache.close(id);
+  REQUIRE_ERROR(c.resume(id, 3, 1), ErrorCode::kFetchSessionIdNotFound);
+  REQUIRE(c.cache.partition_count() == 0);
 }
 
-TEST_CASE("session: what was told is no news, and who got records goes last") {
-  FetchSession session(1, false);
-  const auto all = partitions(2);
-  for (const auto& one : all) session.put(one);
-  const SessionKey& key = all[0].key;
-  REQUIRE(session.note_answer(key, Offset(5), Offset(0), false, false));
-  REQUIRE_FALSE(session.note_answer(key, Offset(5), Offset(0), false, false));
-  REQUIRE(session.note_answer(key, Offset(5), Offset(1), false, false));
-  REQUIRE(session.note_answer(key, Offset(6), Offset(1), false, false));
-  REQUIRE(session.partitions().front().key == key);
-  REQUIRE(session.note_answer(key, Offset(6), Offset(1), false, true));
-  REQUIRE(session.partitions().back().key == key);
-  REQUIRE(session.note_answer(key, kNoOffset, kNoOffset, true, false));
-  REQUIRE(session.note_answer(key, kNoOffset, kNoOffset, true, false));
-  REQUIRE(session.note_answer(key, Offset(6), Offset(1), false, false));
+TEST_CASE("session cache: a session serves one request at a time, even if it is closed") {
+  Cache c(2, 100);
+  const std::int32_t id = c.open(1, 0);
+  FetchSession& session = *c.cache.resume(id, 1, false, kRequest, at(1)).value();
+  REQUIRE_ERROR(c.resume(id, 2, 1), ErrorCode::kInvalidFetchSessionEpoch);
+  c.cache.close(id);
+  const WatchFired fired{session.token(), {{0, 10}}};
+  REQUIRE(c.cache.on_watch_fired(fired) == kRequest);
+  REQUIRE(session.changed_bytes() == 10);
+  REQUIRE(c.take_cancellations() == 0);
+  c.cache.release(session);
+  REQUIRE(c.take_cancellations() == 1);
+  REQUIRE(c.cache.on_watch_fired(fired) == 0);
+}
+
+TEST_CASE("session cache: the sessions of connections have limits of their own") {
+  Cache c(1, 100);
+  const auto try_open_for = [&](std::uint64_t connection) {
+    FetchSession& session = c.create(1);
+    const bool is_kept = c.cache.try_keep_for(session, ConnectionId(connection), at(0));
+    c.cache.release(session);
+    return is_kept;
+  };
+  REQUIRE(try_open_for(1));
+  REQUIRE_FALSE(try_open_for(2));
+  REQUIRE(c.open(1, 0) != 0);
+  c.cache.on_connection_closed(ConnectionId(1));
+  REQUIRE(c.cache.resume_for(ConnectionId(1), kRequest, at(0)) == nullptr);
+  REQUIRE(try_open_for(2));
+}
+
+TEST_CASE("session cache: a session that has shrunk gives up its free slots and their watches") {
+  Cache c(2, 100);
+  const std::int32_t id = c.open(100, 0);
+  FetchSession& session = *c.cache.resume(id, 1, false, kRequest, at(1)).value();
+  for (std::int32_t index = 0; index < 98; ++index) session.remove({"t"}, PartitionIndex(index));
+  REQUIRE(c.cache.try_resize(session));
+  REQUIRE(c.take_cancellations() == 1);
+  REQUIRE(session.begin_read() == std::vector<SlotIndex>{0, 1});
+  REQUIRE(session.slot(1).partition == PartitionIndex(99));
+  session.remove({"t"}, PartitionIndex(98));
+  REQUIRE(session.begin_read() == std::vector<SlotIndex>{1});
 }
 
 }  // namespace
