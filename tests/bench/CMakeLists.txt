@@ -14,6 +14,9 @@ add_executable(bench_rdkafka rdkafka.cc payload.cc)
 target_include_directories(bench_rdkafka PRIVATE ${CMAKE_SOURCE_DIR})
 target_link_libraries(bench_rdkafka PRIVATE millrace::rdkafka CLI11::CLI11 Threads::Threads)
 
+add_executable(bench_fleet fleet_rdkafka.cc)
+target_link_libraries(bench_fleet PRIVATE millrace::rdkafka Threads::Threads)
+
 add_executable(bench_relay relay.cc)
 target_link_libraries(bench_relay PRIVATE millrace_relay CLI11::CLI11)
 
@@ -30,11 +33,11 @@ target_link_libraries(bench_quorum PRIVATE millrace_controller CLI11::CLI11
 
 # All that ./dev bench needs beside the node and its command.
 set(benchmarks bench_load bench_commit_round bench_floor bench_rdkafka bench_relay bench_volume bench_micro bench_quorum
-  bench_conditions sim_quorum)
+  bench_conditions bench_fleet sim_quorum)
 add_custom_target(benchmarks DEPENDS ${benchmarks})
 
 # Does every figure come out; how good it is, nobody judges here.
-foreach(bench node quorum compare quotas conditions micro)
+foreach(bench node quorum compare quotas conditions fleet micro)
   millrace_add_test(bench_${bench}_smoke TIMEOUT 1800 LABELS process soak bench PROGRAMS millraced millrace ${benchmarks}
     COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/run.py ${bench} --quick
     ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

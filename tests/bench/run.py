@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""./dev bench node|quorum|compare|counts|groups|mirror|share|quotas|conditions|console|records|apply|stream|micro ...: measures, reports, never judges."""
+"""./dev bench node|quorum|compare|counts|groups|fleet|mirror|share|quotas|conditions|console|records|apply|stream|micro ...: measures, reports, never judges."""
 
 import argparse
 import os
@@ -10,6 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
 WHAT = ("bench node measures one node, bench quorum the metadata quorum, bench compare sets one node beside Apache Kafka, bench groups "
         "does so for consumer groups on three nodes, bench mirror sets a mirror beside MirrorMaker 2, bench share measures share groups beside Kafka, "
+        "bench fleet measures many small producers beside Kafka, "
         "bench quotas measures quotas, throttles and overload, bench conditions the cost of conditional appends, "
         "bench counts counts the bytes, syncs and system calls of three nodes, bench console measures the console's "
         "first view and refresh, bench records its search, bench apply times millrace apply, bench stream measures one replication stream, bench micro "
@@ -43,6 +44,9 @@ def main():
         from compare import main as compare
         only = [word for workload in groups.all_workloads(workloads.FULL) for word in ("--only", workload.name)]
         compare.main(["--nodes", "3", *only, *arguments])
+    elif what == "fleet":
+        import fleet
+        fleet.main(arguments)
     elif what == "mirror":
         import mirror
         mirror.main(arguments)
