@@ -221,6 +221,7 @@ void NodePages::add_node(NodeSample& sample) {
   }
   if (service_.directory != nullptr) {
     sample.writer = service_.directory->counters();
+    sample.append_gather_interval = service_.directory->gather_interval();
     sample.is_log_directory_offline = *service_.is_directory_offline;
     sample.is_disk_full = service_.is_disk_full();
     sample.read_throttle_time = service_.read_throttle->total_delay();

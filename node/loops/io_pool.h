@@ -29,6 +29,8 @@ class IoPool final : public Executor {
   void stop();
 
   [[nodiscard]] std::size_t threads() const { return threads_.size(); }
+  /// How many of them may run background tasks at once.
+  [[nodiscard]] std::size_t background_threads() const { return background_max_; }
   /// Tasks of either kind that wait for a thread.
   [[nodiscard]] std::size_t waiting() const;
 

@@ -116,6 +116,9 @@ void add_load(MetricsText& text, const NodeSample& sample) {
   add("disk", sample.rates.disk_bytes, sample.disk_bytes_per_second_max);
   add("network_in", sample.rates.network_in_bytes, sample.network_bytes_per_second_max);
   add("network_out", sample.rates.network_out_bytes, sample.network_bytes_per_second_max);
+  text.gauge("millrace_append_gather_interval_seconds",
+             "Longest wait of small appends for others, while CPU or disk operations are short.",
+             std::chrono::duration<double>(sample.append_gather_interval).count());
   text.counter(
       "millrace_disk_read_throttle_seconds_total",
       "Time by which reads of old records were delayed to leave disk bandwidth for appends.",

@@ -79,6 +79,7 @@ struct NodeSample {
   storage::Space disk{};
   DiskTraffic disk_traffic;
   Duration read_throttle_time{0};
+  Duration append_gather_interval{0};
   NodeRates rates;
   std::int64_t disk_bytes_per_second_max = 0;  // millrace.capacity.*; 0: not known
   std::int64_t network_bytes_per_second_max = 0;

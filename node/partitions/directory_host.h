@@ -46,6 +46,7 @@ class DirectoryHost {
   [[nodiscard]] storage::WriterCounters counters() const { return thread_.counters(); }
   [[nodiscard]] std::chrono::microseconds sync_time() const { return thread_.sync_time(); }
   [[nodiscard]] Duration slowest_round_time() const { return thread_.slowest_round_time(); }
+  [[nodiscard]] Duration gather_interval() const { return thread_.gather_interval(); }
   [[nodiscard]] const std::string& path() const { return path_; }
 
  private:

@@ -24,6 +24,12 @@ void RoundPacer::on_round_begun(std::uint64_t total_syncs, MonotonicTime now) {
       now + (interval < kIntervalMax ? std::chrono::round<Duration>(interval) : kIntervalMax);
 }
 
+double RoundPacer::operations_share(std::uint64_t syncs, Duration time) const {
+  if (capacity_ == 0) return 0;
+  return static_cast<double>(syncs) * kBytesPerSync / capacity_ /
+         std::chrono::duration<double>(time).count();
+}
+
 Duration RoundPacer::time_until_next_round(MonotonicTime now) const {
   return std::max(next_round_at_ - now, Duration(0));
 }

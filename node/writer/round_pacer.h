@@ -30,6 +30,9 @@ class RoundPacer {
   [[nodiscard]] bool is_bandwidth_scarce() const;
   /// `total_syncs` is the writer's total, including the syncs of this round.
   void on_round_begun(std::uint64_t total_syncs, MonotonicTime now);
+  /// Returns the share of the volume's operations that `syncs` in `time` take; 0 if the capacity is
+  /// unknown.
+  [[nodiscard]] double operations_share(std::uint64_t syncs, Duration time) const;
   [[nodiscard]] Duration time_until_next_round(MonotonicTime now) const;
 
  private:

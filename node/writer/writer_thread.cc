@@ -42,7 +42,9 @@ void WriterThread::start() {
 }
 
 void WriterThread::submit(std::vector<storage::WriteOp> ops) {
+  const std::size_t weight = AppendGatherer::weight_of(ops);
   add_to_inbox([&](Inbox& inbox) {
+    inbox.ops_weight += weight;
     if (inbox.ops.empty()) return inbox.ops.swap(ops);
     std::move(ops.begin(), ops.end(), std::back_inserter(inbox.ops));
   });
@@ -51,6 +53,7 @@ void WriterThread::submit(std::vector<storage::WriteOp> ops) {
 void WriterThread::post(WriterTask task) {
   add_to_inbox([&](Inbox& inbox) {
     if (!inbox.ops.empty()) {
+      inbox.ops_weight = 0;
       inbox.tasks.emplace_back([this, ops = std::exchange(inbox.ops, {})](
                                    storage::DirectoryWriter&) mutable { write(std::move(ops)); });
     }
@@ -66,9 +69,12 @@ void WriterThread::add_to_inbox(absl::FunctionRef<void(Inbox&)> add) {
   {
     const MutexLock lock(mutex_);
     const bool was_empty = inbox_.is_empty();
+    const bool had_work = has_work();
     add(inbox_);
-    // A thread has been woken for the first entry, or looks at the inbox when its turn ends.
-    if (is_in_turn_ || !was_empty || sleeping_ == 0) return;
+    // A thread has been woken for the first entry, or looks at the inbox when its turn ends. If
+    // that entry has to wait, the thread sleeps again until the end of the wait.
+    const bool needs_thread = was_empty || (!had_work && has_work());
+    if (is_in_turn_ || !needs_thread || sleeping_ == 0) return;
   }
   wake_.post();
 }
@@ -93,14 +99,18 @@ std::optional<WriterThread::Inbox> WriterThread::begin_turn() {
   Inbox taken;
   taken.finishing = inbox_.finishing;
   std::swap(taken.tasks, inbox_.tasks);
-  std::swap(taken.ops, inbox_.ops);
+  if (!is_gathering()) {
+    std::swap(taken.ops, inbox_.ops);
+    inbox_.ops_weight = 0;
+  }
   std::swap(taken.removals, inbox_.removals);
   return taken;
 }
 
 /// The thread that has the turn keeps the time of the next one.
 void WriterThread::sleep() {
-  const auto until = is_in_turn_ ? std::nullopt : std::optional(next_turn_at_);
+  auto until = is_in_turn_ ? std::nullopt : std::optional(next_turn_at_);
+  if (until && gathers_until_ && !inbox_.ops.empty()) until = std::min(until, gathers_until_);
   ++sleeping_;
   mutex_.unlock();
   until ? wake_.wait_until(*until) : wake_.wait();
@@ -109,7 +119,15 @@ void WriterThread::sleep() {
 }
 
 bool WriterThread::has_work() const {
-  return !inbox_.is_empty() || (inbox_.finishing && !awaits_disk_);
+  return !inbox_.tasks.empty() || !inbox_.removals.empty() ||
+         (!inbox_.ops.empty() && !is_gathering()) || (inbox_.finishing && !awaits_disk_);
+}
+
+/// Whether the operations in the inbox wait for more. A removal has to follow them.
+bool WriterThread::is_gathering() const {
+  return gathers_until_ && inbox_.ops_weight < AppendGatherer::kGatheredBytesMax &&
+         inbox_.removals.empty() && !inbox_.finishing &&
+         std::chrono::steady_clock::now() < *gathers_until_;
 }
 
 /// Returns whether it was the last one.
@@ -143,10 +161,14 @@ std::unique_ptr<storage::CommitRound> WriterThread::end_turn(bool is_last) {
   has_ended_ = is_last;
   awaits_disk_ = (round_out_ && !round_without_space_) || job_out_;
   next_turn_at_ = std::chrono::steady_clock::now() + pause();
+  gather_interval_ = gatherer_.interval();
+  gathers_until_.reset();
+  if (const auto until = gatherer_.gathers_until())
+    gathers_until_.emplace(until->time_since_epoch());
   counters_ = writer_->counters();
   if (round) sync_meter_.begin_round(counters_.bytes_written, SystemClock().now());
   // Without a round this thread looks at the inbox next.
-  if (sleeping_ > 0 && (is_last || (round && has_work()))) wake_.post();
+  if (sleeping_ > 0 && (is_last || (round && (!inbox_.is_empty() || has_work())))) wake_.post();
   return round;
 }
 
@@ -165,6 +187,11 @@ void WriterThread::run_tasks(std::vector<WriterTask> tasks) {
 }
 
 void WriterThread::write(std::vector<storage::WriteOp> ops) {
+  if (!ops.empty()) {
+    const MonotonicTime now = SystemClock().now();
+    if (gatherer_.wants_sample(now)) sample_utilization(now);
+    gatherer_.on_write(ops, now);
+  }
   std::uint64_t reported_bytes = writer_->counters().bytes_written;
   for (auto& op : storage::merge_appends(std::move(ops))) {
     writer_->submit(std::move(op));
@@ -173,6 +200,15 @@ void WriterThread::write(std::vector<storage::WriteOp> ops) {
     deliver_events();
   }
   deliver_events();
+}
+
+void WriterThread::sample_utilization(MonotonicTime now) {
+  const CpuTotals before = std::exchange(sampled_cpu_, CpuTotals::read(now));
+  const std::uint64_t all_syncs = writer_->counters().round_syncs;
+  const std::uint64_t syncs = all_syncs - std::exchange(sampled_syncs_, all_syncs);
+  gatherer_.on_sample(std::max(cpu_utilization(before, sampled_cpu_, cores_),
+                               pacer_.operations_share(syncs, now - before.at)),
+                      now);
 }
 
 void WriterThread::begin_round(bool is_finishing) {
@@ -223,7 +259,10 @@ void WriterThread::work_on_jobs(bool is_finishing, bool last) {
     std::exchange(finish_job_, nullptr)(*writer_);
     job_out_ = false;
     is_large_checkpoint_out_ = false;
+    checkpoint_pacer_.reset();
   }
+  if (checkpoint_pacer_ && is_checkpoint_urgent(is_finishing))
+    std::exchange(checkpoint_pacer_, nullptr)->stop_pacing();
   if (job_out_) return;
   // The round that records them causes the next turn.
   for (std::size_t i = 0; i < kRemovalsPerTurnMax && !removals_.empty(); ++i, removals_.pop_front())
@@ -235,7 +274,7 @@ void WriterThread::work_on_jobs(bool is_finishing, bool last) {
       writer_->wants_checkpoint() && may_repeat_checkpoint(since, is_finishing, has_new_rounds);
   const std::uint64_t written = writer_->counters().bytes_written - checkpointed_bytes_;
   const bool due = is_checkpoint_due(since, written, writer_->has_deferred_files());
-  if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint();
+  if (wanted || due || (last && !last_checkpoint_begun_)) begin_checkpoint(is_finishing);
 }
 
 bool WriterThread::begin_file_changes() {
@@ -251,7 +290,13 @@ bool WriterThread::begin_file_changes() {
   return true;
 }
 
-void WriterThread::begin_checkpoint() {
+bool WriterThread::is_checkpoint_urgent(bool is_finishing) const {
+  return is_finishing || !removals_.empty() || writer_->is_checkpoint_urgent();
+}
+
+void WriterThread::begin_checkpoint(bool is_finishing) {
+  // The pauses occupy a thread of the pool, and other background work needs one too.
+  const bool is_paced = pool_.background_threads() > 1 && !is_checkpoint_urgent(is_finishing);
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
   job_out_ = true;
@@ -259,12 +304,16 @@ void WriterThread::begin_checkpoint() {
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
   checkpointed_rounds_ = writer_->counters().rounds;
-  pool_.post_background([this, checkpoint = std::move(checkpoint)]() mutable {
-    checkpoint->run(run_all_in_background_, [this] { return has_abandoned_checkpoint_.load(); });
-    end_job([checkpoint = std::move(checkpoint)](storage::DirectoryWriter& writer) mutable {
-      writer.finish_checkpoint(std::move(checkpoint));
-    });
-  });
+  checkpoint_pacer_ = std::make_shared<CheckpointPacer>(is_paced ? capacity_.load() : 0);
+  pool_.post_background(
+      [this, checkpoint = std::move(checkpoint), pacer = checkpoint_pacer_]() mutable {
+        checkpoint->run(
+            [&](std::vector<Task> steps) { pacer->run(std::move(steps), run_all_in_background_); },
+            [this] { return has_abandoned_checkpoint_.load(); });
+        end_job([checkpoint = std::move(checkpoint)](storage::DirectoryWriter& writer) mutable {
+          writer.finish_checkpoint(std::move(checkpoint));
+        });
+      });
 }
 
 /// Operations that are not in the journal yet may need the space that the checkpoint frees.
@@ -316,6 +365,14 @@ std::chrono::microseconds WriterThread::sync_time() const {
 Duration WriterThread::slowest_round_time() const {
   const MutexLock lock(mutex_);
   return sync_meter_.slowest_time(SystemClock().now());
+}
+
+Duration WriterThread::gather_interval() const {
+  const MutexLock lock(mutex_);
+  // An idle writer takes no turns.
+  const bool is_current = gathers_until_ && std::chrono::steady_clock::now() <
+                                                *gathers_until_ + AppendGatherer::kSampleAgeMax;
+  return is_current ? gather_interval_ : Duration(0);
 }
 
 storage::WriterCounters WriterThread::counters() const {

@@ -13,8 +13,12 @@
 #include <thread>
 #include <vector>
 
+#include "node/loops/cpu_meter.h"
 #include "node/loops/io_pool.h"
+#include "node/loops/machine_limits.h"
 #include "node/loops/semaphore.h"
+#include "node/writer/append_gatherer.h"
+#include "node/writer/checkpoint_pacer.h"
 #include "node/writer/round_pacer.h"
 #include "node/writer/sync_meter.h"
 #include "storage/clean_shutdown.h"
@@ -24,7 +28,8 @@ namespace millrace::node {
 
 /// Runs the DirectoryWriter of one log directory. A turn takes all operations that have gathered,
 /// merges the appends of each log, lets the DirectoryWriter write them, and begins a commit round
-/// unless the RoundPacer postpones it.
+/// unless the RoundPacer postpones it. Small appends wait for their turn if the AppendGatherer says
+/// so.
 ///
 /// Two threads take turns, one at a time. The one that began a round syncs it, and then takes
 /// the next turn; the other is woken only if operations arrive meanwhile. An append to an idle
@@ -70,11 +75,14 @@ class WriterThread {
   /// See SyncMeter. Any thread.
   [[nodiscard]] std::chrono::microseconds sync_time() const;
   [[nodiscard]] Duration slowest_round_time() const;
+  /// See AppendGatherer. Any thread.
+  [[nodiscard]] Duration gather_interval() const;
 
  private:
   struct Inbox {
     std::vector<WriterTask> tasks;
     std::vector<storage::WriteOp> ops;  // submitted since the last post(); written after `tasks`
+    std::size_t ops_weight = 0;         // see AppendGatherer::weight_of()
     std::vector<TopicPartitionId> removals;
     bool finishing = false;
 
@@ -85,18 +93,21 @@ class WriterThread {
   std::optional<Inbox> begin_turn();
   void sleep() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   [[nodiscard]] bool has_work() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  [[nodiscard]] bool is_gathering() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   bool take_turn(Inbox inbox);
   std::unique_ptr<storage::CommitRound> end_turn(bool is_last);
   [[nodiscard]] Duration pause() const;
   void run_tasks(std::vector<WriterTask> tasks);
   void write(std::vector<storage::WriteOp> ops);
+  void sample_utilization(MonotonicTime now);
   void begin_round(bool is_finishing);
   void run_round(std::unique_ptr<storage::CommitRound> round);
   void on_round_done(std::unique_ptr<storage::CommitRound> round);
   void retry_round(bool is_finishing);
   void work_on_jobs(bool is_finishing, bool last);
   bool begin_file_changes();
-  void begin_checkpoint();
+  void begin_checkpoint(bool is_finishing);
+  [[nodiscard]] bool is_checkpoint_urgent(bool is_finishing) const;
   void maybe_abandon_checkpoint();
   void end_job(WriterTask finish);
   [[nodiscard]] bool is_quiet() const { return !round_out_ && !job_out_; }
@@ -115,6 +126,10 @@ class WriterThread {
   std::atomic<bool> has_abandoned_checkpoint_ = false;
   // Only in a turn:
   RoundPacer pacer_;
+  AppendGatherer gatherer_;
+  const std::size_t cores_ = read_machine_limits().cores;
+  CpuTotals sampled_cpu_;
+  std::uint64_t sampled_syncs_ = 0;
   bool is_round_postponed_ = false;        // by the pacer
   std::deque<TopicPartitionId> removals_;  // wait until the writer is quiet
   bool round_out_ = false;
@@ -122,8 +137,9 @@ class WriterThread {
   std::unique_ptr<storage::CommitRound> round_without_space_;  // out, and waits to run again
   std::chrono::steady_clock::time_point retry_round_at_;
   bool job_out_ = false;
-  WriterTask finish_job_;                 // waits until no round is out
-  bool is_large_checkpoint_out_ = false;  // a stop would abandon the job
+  WriterTask finish_job_;                              // waits until no round is out
+  bool is_large_checkpoint_out_ = false;               // a stop would abandon the job
+  std::shared_ptr<CheckpointPacer> checkpoint_pacer_;  // of the job, until that is urgent
   bool last_checkpoint_begun_ = false;
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();
   std::uint64_t checkpointed_bytes_ = 0;
@@ -135,7 +151,9 @@ class WriterThread {
   bool is_in_turn_ ABSL_GUARDED_BY(mutex_) = false;
   bool has_ended_ ABSL_GUARDED_BY(mutex_) = false;
   int sleeping_ ABSL_GUARDED_BY(mutex_) = 0;  // threads
-  // These three as the last turn left them:
+  // These five as the last turn left them:
+  Duration gather_interval_ ABSL_GUARDED_BY(mutex_){0};
+  std::optional<std::chrono::steady_clock::time_point> gathers_until_ ABSL_GUARDED_BY(mutex_);
   bool awaits_disk_ ABSL_GUARDED_BY(mutex_) = false;  // a round or a job will add a task
   std::chrono::steady_clock::time_point next_turn_at_ ABSL_GUARDED_BY(mutex_);
   storage::WriterCounters counters_ ABSL_GUARDED_BY(mutex_);

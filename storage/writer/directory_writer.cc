@@ -15,7 +15,9 @@ constexpr double kCheckpointFill = 0.05;
 /// ... or when so many small files wait for one.
 constexpr std::size_t kDeferredFilesMax = 8192;
 /// From this fill on, a checkpoint does not wait for a backlog of truncations and restarts.
-constexpr double kUrgentCheckpointFill = 0.5;
+constexpr double kBacklogFillMax = 0.5;
+/// From this fill on, a checkpoint has to run at full speed.
+constexpr double kUrgentCheckpointFill = 0.25;
 
 /// Where in its file a partition's pieces of write-back end, from 0 to below kWriteBackBytes:
 /// evenly apart for the partitions of one topic.
@@ -246,11 +248,22 @@ bool DirectoryWriter::wants_checkpoint() const {
   const bool much = counters_.bytes_written - bytes_checkpointed_ >=
                     std::max(kCheckpointEveryBytes, journal_.bytes());
   if (journal_full_ || file_changes_.lacks_space()) return true;
-  if (low && journal_.fill() > kUrgentCheckpointFill) return true;
+  if (low && journal_.fill() > kBacklogFillMax) return true;
   // A flush would have to wait for the checkpoint.
   const auto is_flushing = [&](const TopicPartitionId& id) { return logs_.at(id).flushing; };
   return (checkpoint_awaited_ || low || much || deferred_.size() > kDeferredFilesMax) &&
          !has_shrinking_backlog() && std::ranges::none_of(waiting_, is_flushing);
+}
+
+bool DirectoryWriter::is_checkpoint_urgent() const {
+  if (journal_full_ || (journal_.fill() > kUrgentCheckpointFill && !journal_.other_is_free()))
+    return true;
+  if (checkpoint_awaited_ || file_changes_.log_count() > 0 || !file_changes_.deletions().empty())
+    return true;
+  return std::ranges::any_of(waiting_, [&](const TopicPartitionId& id) {
+    const WriterLog& log = logs_.at(id);
+    return log.flushing || log.is_shrinking();
+  });
 }
 
 bool DirectoryWriter::has_shrinking_backlog() const {

@@ -126,6 +126,9 @@ class DirectoryWriter {
   /// segment to be saved: begin a checkpoint now. A checkpoint blocks truncations and restarts, so
   /// it waits for a backlog of them unless the journal or a pending file change needs space.
   [[nodiscard]] bool wants_checkpoint() const;
+  /// Whether anything waits for the running or the next checkpoint, or may soon wait for the
+  /// journal space that it frees. Requires: no round is running.
+  [[nodiscard]] bool is_checkpoint_urgent() const;
   /// Whether small files, such as the indexes of a full segment, wait for one.
   [[nodiscard]] bool has_deferred_files() const { return !deferred_.empty(); }
   /// Nothing when one or a batch of file changes is running, or the directory is fenced.

@@ -61,6 +61,7 @@ NOTES = {
     "kafka_topic_partition_(current|oldest)_offset": "Only on the leader.",
     "kafka_topic_partition_(leader.*|replicas|in_sync_replica|under_.*)": "On the leader; without one, on the active controller.",
     "millrace_az_loss_safe": "0 while the quorum has no leader.",
+    "millrace_append_gather_interval_seconds": "See [capacity](../operations/capacity.md#many-small-batches).",
     "millrace_capacity_used_ratio": "`loops`, `disk`, `network_in` or `network_out`; see "
                                     "[capacity](../operations/capacity.md#watch-a-running-cluster).",
     "millrace_client_.*": "See [quotas](../operations/quotas.md#see-who-uses-most).",

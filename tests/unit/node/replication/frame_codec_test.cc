@@ -46,7 +46,7 @@ TEST_CASE("records are neither copied on the way out nor on the way in") {
   const auto bytes = flat(out);
   const auto in = decode_replica_frame(bytes);
   REQUIRE_OK(in);
-  const auto& first = std::get<broker::ReplicaData>(in->messages.at(0)).batches.pieces().at(0);
+  const auto& first = std::get<broker::ReplicaData>(in->messages.at(0)).batches.pieces().front();
   REQUIRE(first.data() == bytes.data() + out.pieces()[0].size());
 }
 

@@ -233,6 +233,25 @@ TEST_CASE("a busy volume postpones rounds, which then begin without a further ap
   REQUIRE(node.acked(0) == kRounds + 1);
 }
 
+TEST_CASE("gathered appends become durable without a further append, and at a stop") {
+  const TemporaryDirectory temporary;
+  Node node(temporary.path() + "/data", 1);
+  node.writer->set_capacity(1);  // every sync makes the node short of disk operations
+  std::int64_t end = 0;
+  const auto append_twice = [&] {
+    node.append(0, 2);
+    end += 2;
+    while (node.acked(0) < end) std::this_thread::yield();
+  };
+  while (node.writer->gather_interval() < AppendGatherer::kIntervalMax) append_twice();
+  node.writer->set_capacity(0);  // the RoundPacer no longer delays anything
+  for (int i = 0; i < 3; ++i) append_twice();
+  node.append(0, 1);
+  REQUIRE(node.acked(0) >= end);  // the loop has submitted
+  REQUIRE(node.writer->finish());
+  REQUIRE(node.acked(0) == end + 1);
+}
+
 TEST_CASE("finish commits what was submitted before it") {
   const TemporaryDirectory temporary;
   const auto path = temporary.path() + "/data";

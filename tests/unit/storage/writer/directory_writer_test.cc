@@ -414,6 +414,31 @@ TEST_CASE("a full journal waits for a checkpoint, and nothing is lost") {
   REQUIRE(only<LogDurable>(f.writer->take_events()).back().end_offset == Offset(f.end));
 }
 
+TEST_CASE("a running checkpoint becomes urgent when something waits for it") {
+  Fixture f;
+  f.writer->submit(f.append(100));
+  REQUIRE(f.round());
+  const auto checkpoint = f.writer->start_checkpoint();
+  f.writer->submit(f.append(100));
+  REQUIRE(f.round());
+  REQUIRE_FALSE(f.writer->is_checkpoint_urgent());
+  SECTION("the second journal file, long before it is full") {
+    while (f.position < kJournalBytesMin * 3 / 4) {
+      f.writer->submit(f.append(20'000));
+      REQUIRE(f.round());
+    }
+  }
+  SECTION("a deletion") {
+    f.writer->submit(DeleteSegmentsOp{{f.id, 0}, {f.segment}, Offset(2), {}});
+    REQUIRE(f.round());
+  }
+  SECTION("a flush") {
+    f.writer->submit(f.append(100, Durability::kMemory));
+    f.writer->submit(FlushOp{{f.id, 0}});
+  }
+  REQUIRE(f.writer->is_checkpoint_urgent());
+}
+
 TEST_CASE("a removal does not wait behind appends that the journal has no room for") {
   Fixture f;
   do {

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "base/clock.h"
+#include "node/loops/mutex.h"
+#include "storage/steps.h"
+
+namespace millrace::node {
+
+/// Spreads the steps of one checkpoint over time, so that they take a third of a cloud volume's
+/// operations. Commit rounds would otherwise wait in the volume's queue behind thousands of syncs.
+///
+/// Owner: a WriterThread, which shares it with the thread that runs the checkpoint.
+class CheckpointPacer {
+ public:
+  /// These run without a pause between them, so that the file system commits them together.
+  static constexpr std::size_t kStepsPerSlice = 32;
+  /// Each step delays the next slice by the time that the volume needs for this many bytes. gp3
+  /// allows one operation for 42 kB of its base bandwidth, and a step takes about 1.6.
+  static constexpr double kBytesPerStep = 200e3;
+  static constexpr Duration kSliceIntervalMax = std::chrono::milliseconds(100);
+
+  /// `capacity` is the volume's, in bytes a second, or 0 if it is unknown.
+  explicit CheckpointPacer(std::uint64_t capacity);
+
+  /// From the start of one slice to the start of the next.
+  [[nodiscard]] Duration slice_interval() const { return slice_interval_; }
+
+  /// Runs the steps with `run_all`, and returns when all are done.
+  void run(std::vector<Task> steps, const storage::RunAll& run_all);
+
+  /// The remaining steps run at full speed. Any thread.
+  void stop_pacing();
+  [[nodiscard]] bool is_pacing() const;
+
+ private:
+  void pause_until(std::chrono::steady_clock::time_point deadline);
+
+  Duration slice_interval_{0};
+  mutable Mutex mutex_;  // guards all below
+  CondVar stopped_;
+  bool is_pacing_ ABSL_GUARDED_BY(mutex_);
+};
+
+}  // namespace millrace::node
