@@ -69,6 +69,8 @@ class Partition {
   /// have not acknowledged its whole log, or it is about to become the leader in a hand-over.
   [[nodiscard]] bool awaits_followers() const;
 
+  /// Lets the role act on the progress of the log and the other replicas. May change the role.
+  void advance();
   void on_log_event(const storage::WriterEvent& event);
   void on_replica_message(NodeId from, const ReplicaMessage& message);
   void on_stream_changed(const ReplicaStreamChanged& changed);
@@ -126,8 +128,6 @@ class Partition {
   void become_follower();
   bool continues_hand_over();
   void maybe_end_hand_over();
-  /// Lets the role act on the progress of the log and the other replicas. May change the role.
-  void advance();
 
   void handle(const storage::LogWritten& event);
   void handle(const storage::LogDurable& event);

@@ -145,8 +145,11 @@ void ShardReplication::discount_own_stalls() {
 /// Returns whether the ISR needs no further check before the partition's next event.
 bool ShardReplication::check_isr(Partition& partition) {
   if (partition.leader() == nullptr || !partition.replica().has_usable_log()) return true;
-  if (partition.is_handing_over()) return false;
   LeaderReplication& leader = partition.leader()->replication();
+  if (partition.is_handing_over()) {
+    leader.followers().release_awaited();
+    return false;
+  }
   if (auto change = leader.propose_isr(partition.repair().has_corruption()))
     isr_requests_.add(std::move(*change));
   return leader.followers().is_isr_settled(partition.replica().log->written_end(),
@@ -154,11 +157,19 @@ bool ShardReplication::check_isr(Partition& partition) {
 }
 
 void ShardReplication::check_isrs() {
-  std::erase_if(unsettled_, [this](const TopicPartitionId& id) {
+  std::vector<Partition*> released;
+  std::erase_if(unsettled_, [&](const TopicPartitionId& id) {
     Partition& partition = *find_(id);
     partition.account().is_unsettled = !check_isr(partition);
+    if (partition.leader() != nullptr &&
+        partition.leader()->replication().followers().take_released())
+      released.push_back(&partition);
     return !partition.account().is_unsettled;
   });
+  for (Partition* const partition : released) {
+    partition->advance();
+    publish_changes_(*partition);
+  }
   const auto self = context_.brokers.find(context_.node);
   if (self == context_.brokers.end()) return;
   if (auto command = isr_requests_.take_command(context_.node, self->second.epoch))

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "broker/limits.h"
 #include "broker/planted.h"
@@ -15,7 +16,7 @@ void FollowerProgress::attach(const AttachRequest& request, Offset log_end, Mono
     hold_off_.reset();
     hold_off_until_ = {};
   }
-  is_attached_ = true;
+  if (!std::exchange(is_attached_, true)) keeps_up_since_ = now;
   has_room_ = request.has_room;
   is_slow_ = request.is_slow;
   number_ = request.session;
@@ -69,10 +70,9 @@ void FollowerProgress::hold_off(MonotonicTime now) {
   keeps_up_since_ = now;
 }
 
-void FollowerProgress::maybe_end_hold_off(Offset log_end, MonotonicTime now) {
-  if (!is_held_off(now)) return;
+void FollowerProgress::observe_lag(Offset log_end, MonotonicTime now) {
   if (!is_attached_ || is_slow_ || behind(log_end, now) > kKeepUpLagMax) keeps_up_since_ = now;
-  if (now - keeps_up_since_ >= kKeepUpTime) hold_off_until_ = now;
+  if (is_held_off(now) && has_kept_up(now)) hold_off_until_ = now;
 }
 
 Duration FollowerProgress::behind(Offset log_end, MonotonicTime now) const {

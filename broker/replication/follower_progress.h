@@ -20,7 +20,7 @@ namespace millrace::broker {
 ///  2. An acknowledgement counts only in its own session; those of older sessions are ignored.
 class FollowerProgress {
  public:
-  explicit FollowerProgress(MonotonicTime now) : caught_up_at_(now) {}
+  explicit FollowerProgress(MonotonicTime now) : caught_up_at_(now), keeps_up_since_(now) {}
 
   /// Begins a session. Requires: the follower's log is a prefix of the leader's, up to
   /// `request.log_end`. The leader's compaction may have removed tombstones below `purged_end`.
@@ -39,8 +39,8 @@ class FollowerProgress {
   /// Delays the return to the ISR of a follower that was removed for being too slow. The delay
   /// grows with each removal.
   void hold_off(MonotonicTime now);
-  /// Ends that delay if the follower has kept up for kKeepUpTime. To be called with each ISR check.
-  void maybe_end_hold_off(Offset log_end, MonotonicTime now);
+  /// Tracks has_kept_up(), which also ends that delay. To be called with each ISR check.
+  void observe_lag(Offset log_end, MonotonicTime now);
 
   [[nodiscard]] bool is_attached() const { return is_attached_; }
   /// Whether the leader should send records: the follower is attached, has disk space, and has not
@@ -70,6 +70,11 @@ class FollowerProgress {
   /// Returns how long the follower has lacked records below `log_end`.
   [[nodiscard]] Duration behind(Offset log_end, MonotonicTime now) const;
   [[nodiscard]] bool is_held_off(MonotonicTime now) const { return now < hold_off_until_; }
+  /// Whether the lag has been at most kKeepUpLagMax for kKeepUpTime, with a disk that is not slow.
+  /// Requires: observe_lag() was called at `now`.
+  [[nodiscard]] bool has_kept_up(MonotonicTime now) const {
+    return now - keeps_up_since_ >= kKeepUpTime;
+  }
   /// Whether the follower reports that its disk is slow.
   [[nodiscard]] bool is_slow() const { return is_slow_; }
   [[nodiscard]] bool has_consumers() const { return has_consumers_; }

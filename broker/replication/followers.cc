@@ -108,14 +108,16 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
                                                         const BrokerStates& brokers,
                                                         const IsrLimits& limits,
                                                         MonotonicTime now) {
-  for (auto& [node, session] : sessions_) session.maybe_end_hold_off(ends.written_end, now);
+  for (auto& [node, session] : sessions_) session.observe_lag(ends.written_end, now);
+  const std::vector<FollowerStatus> followers = statuses(brokers, ends, now);
+  await_joining(followers, now);
   if (proposed_in_) return std::nullopt;
   const IsrMembership membership{self_, role_.isr, role_.min_insync_replicas, ends.high_watermark,
                                  ends.epoch_start};
   // Followers may wait for records that this leader cannot read, and one of them is about to lead.
   const IsrLimits effective_limits{limits.lag_max,
                                    ends.is_damaged ? limits.lag_max : limits.stall_max};
-  auto members = wanted_isr(membership, statuses(brokers, ends, now), effective_limits);
+  auto members = wanted_isr(membership, followers, effective_limits);
   // A follower that an earlier proposal would add may hold back the high watermark forever. Only a
   // new partition epoch settles that proposal, so the leader proposes the current ISR.
   if (!members && is_outcome_unknown_) members = role_.isr;
@@ -131,6 +133,17 @@ std::optional<controller::IsrChange> Followers::propose(const TopicPartitionId& 
   }
   proposed_in_ = role_.partition_epoch;
   return make_proposal(id, *members);
+}
+
+/// Under continuous writes, a follower that is always a little slower than the ISR would never have
+/// all committed records. The high watermark therefore waits for a follower that has kept up.
+void Followers::await_joining(std::span<const FollowerStatus> statuses, MonotonicTime now) {
+  std::vector<NodeId> awaited;
+  for (const FollowerStatus& each : statuses) {
+    if (each.may_join && !contains(role_.isr, each.id) && sessions_.at(each.id).has_kept_up(now))
+      awaited.push_back(each.id);
+  }
+  has_released_ |= replicas_.set_awaited(std::move(awaited));
 }
 
 /// Names the broker epoch of the incarnation that has caught up, even if a newer one has

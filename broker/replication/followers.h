@@ -2,7 +2,9 @@
 
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "broker/replication/follower_progress.h"
@@ -83,6 +85,11 @@ class Followers {
                                                const LeaderLogState& ends,
                                                const BrokerStates& brokers, const IsrLimits& limits,
                                                MonotonicTime now);
+  /// Returns whether the high watermark has stopped waiting for a follower outside the ISR since
+  /// the last call, so that it may advance.
+  bool take_released() { return std::exchange(has_released_, false); }
+  /// To be called instead of propose() while the leader proposes nothing.
+  void release_awaited() { has_released_ |= replicas_.set_awaited({}); }
   /// Whether propose() would return nothing at any later time, unless the partition has an event
   /// first. Requires: it has just returned nothing.
   [[nodiscard]] bool is_isr_settled(Offset written_end, MonotonicTime now) const;
@@ -110,6 +117,7 @@ class Followers {
   [[nodiscard]] std::vector<FollowerStatus> statuses(const BrokerStates& brokers,
                                                      const LeaderLogState& ends,
                                                      MonotonicTime now) const;
+  void await_joining(std::span<const FollowerStatus> statuses, MonotonicTime now);
   [[nodiscard]] controller::IsrChange make_proposal(const TopicPartitionId& id,
                                                     const std::vector<NodeId>& members) const;
 
@@ -120,6 +128,7 @@ class Followers {
   std::optional<PartitionEpoch> proposed_in_;    // set while a proposal is in flight
   /// The controller may still apply an earlier proposal, so the followers that it adds still count.
   bool is_outcome_unknown_ = false;
+  bool has_released_ = false;
 };
 
 }  // namespace millrace::broker

@@ -19,6 +19,7 @@ void ReplicaSet::set_replicas(std::span<const NodeId> replicas) {
   std::erase_if(ends_, [&](const auto& each) {
     return std::find(replicas.begin(), replicas.end(), each.first) == replicas.end();
   });
+  std::erase_if(awaited_, [&](NodeId node) { return !ends_.contains(node); });
 }
 
 void ReplicaSet::commit_isr(std::span<const NodeId> isr, std::int32_t isr_min) {
@@ -31,6 +32,12 @@ void ReplicaSet::commit_isr(std::span<const NodeId> isr, std::int32_t isr_min) {
 void ReplicaSet::withdraw_all() {
   additions_.clear();
   removals_.clear();
+}
+
+bool ReplicaSet::set_awaited(std::vector<NodeId> nodes) {
+  awaited_.swap(nodes);
+  return std::ranges::any_of(
+      nodes, [&](NodeId node) { return std::ranges::find(awaited_, node) == awaited_.end(); });
 }
 
 void ReplicaSet::advance(NodeId node, Offset end) {
@@ -54,6 +61,7 @@ Offset ReplicaSet::high_watermark(Offset before) const {
   };
   std::ranges::for_each(isr_, count);
   if (!planted(Bug::kAdditionNotCounted)) std::ranges::for_each(additions_, count);
+  std::ranges::for_each(awaited_, count);
   return std::max(before, lowest.value_or(before));
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "base/ids.h"
 
@@ -36,6 +37,9 @@ class ReplicaSet {
   /// Forgets all proposed additions and removals. To be called when the controller can no longer
   /// apply them.
   void withdraw_all();
+  /// Makes the high watermark also wait for these replicas, which are about to join the ISR.
+  /// Returns whether it has stopped waiting for another one.
+  bool set_awaited(std::vector<NodeId> nodes);
 
   /// Records that `node` has acknowledged all records below `end`. Never lowers the end offset.
   /// Ignores a node that is not a replica.
@@ -60,6 +64,7 @@ class ReplicaSet {
   std::set<NodeId> isr_;
   std::set<NodeId> additions_;
   std::set<NodeId> removals_;
+  std::vector<NodeId> awaited_;
   std::int32_t isr_min_ = 1;
 };
 

@@ -1,3 +1,4 @@
+#include "broker/limits.h"
 #include "tests/support/catch.h"
 #include "tests/unit/broker/partition/replica_group.h"
 
@@ -51,6 +52,43 @@ TEST_CASE("a replica that stalls leaves the ISR, and joins again when it has cau
   group.pass(seconds(11));
   REQUIRE(group.role.isr.size() == 3);
   require_same(group, "a");
+}
+
+TEST_CASE("a follower that is always one record behind joins the ISR") {
+  ReplicaGroup group;
+  group.slow_disks.insert(kThree);
+  group.append("a");
+  group.pass(seconds(2));
+  REQUIRE(group.role.isr.size() == 2);
+  group.slow_disks.clear();
+  // At each ISR check, the other two replicas have a record that is still on its way to the third.
+  const auto append_ahead_of_follower = [&] {
+    group.slow_links.clear();
+    group.settle();
+    group.slow_links.insert(kThree);
+    const auto token = group.append("b");
+    group.settle();
+    group.pass(milliseconds(50));
+    return token;
+  };
+  std::uint64_t token = 0;
+  int appends = 0;
+  do {
+    token = append_ahead_of_follower();
+    REQUIRE(++appends < 100);
+  } while (group.is_acked(token));
+  REQUIRE(appends >= kKeepUpTime / milliseconds(50));
+
+  SECTION("it joins") {
+    for (int i = 0; i < 5; ++i) append_ahead_of_follower();
+    REQUIRE(group.role.isr.size() == 3);
+  }
+  SECTION("its stream is lost") {
+    group.set_connected(kOne, kThree, false);
+    group.pass(kIsrCheckInterval);
+    REQUIRE(group.role.isr.size() == 2);
+  }
+  REQUIRE(group.is_acked(token));
 }
 
 TEST_CASE("below min.insync.replicas nothing is stored for acks=all") {

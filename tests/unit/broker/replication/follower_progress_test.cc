@@ -98,9 +98,9 @@ TEST_CASE("the wait before joining again ends early only for a follower that kee
   session.hold_off(kBegin);
   const Offset log_end(keeps_up ? 10 : 20);
   const MonotonicTime end = kBegin + kKeepUpTime;
-  session.maybe_end_hold_off(log_end, end - milliseconds(1));
+  session.observe_lag(log_end, end - milliseconds(1));
   REQUIRE(session.is_held_off(end));
-  session.maybe_end_hold_off(log_end, end);
+  session.observe_lag(log_end, end);
   REQUIRE(session.is_held_off(end) != keeps_up);
 }
 
