@@ -77,8 +77,9 @@ std::vector<std::size_t> NeededObjects::roots_of_range() const {
 }
 
 void NeededObjects::survey(bool reads_records, const OnObject& on_object, const JobIo::Done& done) {
-  std::ranges::stable_sort(roots_, {},
-                           &TierWalk::Root::id);  // the states of a tier share most pages
+  // Successive states of a tier share most pages.
+  std::ranges::sort(
+      roots_, {}, [](const TierWalk::Root& root) { return std::pair(root.id, root.manifest.end); });
   const auto visit = [this, on_object](std::size_t root, const storage::TierEntry& entry) {
     on_object(roots_[root].id.topic_id, entry);
     on_surveyed(root, entry);

@@ -71,7 +71,7 @@ class SessionCache {
   struct Entry;
   /// The sessions of one kind.
   struct Pool {
-    absl::flat_hash_map<std::uint64_t, Entry*> entries;  // by id or connection; never iterated
+    absl::flat_hash_map<std::uint64_t, Entry*> entries;  // never iterated; by id or connection
     std::list<Entry*> by_last_use;
     std::size_t partition_count = 0;
     std::uint64_t evictions = 0;
@@ -104,7 +104,7 @@ class SessionCache {
   Random random_;
   const std::size_t sessions_max_;
   const std::size_t partitions_max_;
-  absl::node_hash_map<std::uint64_t, Entry> entries_;  // by token; never iterated
+  absl::node_hash_map<std::uint64_t, Entry> entries_;  // never iterated; by token
   Pool by_id_;
   Pool by_connection_;
 };

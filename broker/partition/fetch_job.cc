@@ -155,8 +155,9 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     part.has_more = read->next < start.plan->limit;
     if (request_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
       return;
+    // A read that has ended at corruption is followed by an error.
     if (!part.has_more && !part.has_only_empty_batch && read->next <= part.high_watermark &&
-        partition.replica().knows_end())
+        partition.replica().knows_end() && !partition.replica().log->corruption())
       part.idle_offset = read->next;
     bytes_ += read->bytes.size();
     memory_bytes_ += read->memory_bytes;

@@ -171,7 +171,7 @@ class PartitionHost {
   const Duration replica_lag_max_;
   const std::uint64_t unwritten_bytes_max_;
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
-  absl::flat_hash_map<TopicPartitionId, Partition*> by_id_;  // the same; never iterated
+  absl::flat_hash_map<TopicPartitionId, Partition*> by_id_;  // never iterated; the same partitions
   std::uint64_t unwritten_bytes_ = 0;
   std::set<TopicPartitionId> with_waiters_;  // or have had some since the last tick
   std::set<TopicPartitionId> active_;        // see ShardAccount::is_active

@@ -67,7 +67,8 @@ class OneNodeTest(harness.NodeTest):
     def setUpClass(cls):
         cls.registry = cls.enterClassContext(MockRegistry("console:secret"))
         cls.settings = {**ENABLED, "millrace.console.hosts": "console.test", "millrace.console.schema.registry.url": cls.registry.url,
-                        "millrace.console.schema.registry.user.info": "console:secret", "millrace.memory.bytes": str(2 << 30), "log.cleaner.backoff.ms": "200"}
+                        "millrace.console.schema.registry.user.info": "console:secret", "millrace.memory.bytes": str(2 << 30), "log.cleaner.backoff.ms": "200",
+                        "log.retention.check.interval.ms": "1000"}  # which also rolls the segments of compacted topics
         super().setUpClass()
 
     def test_all_codecs(self):

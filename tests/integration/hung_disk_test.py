@@ -91,7 +91,8 @@ class HungDiskTest(unittest.TestCase):
         self.start(1)
         self.create_topic(TOPIC)
         node = self.cluster.node(1)
-        node.millrace("produce", TOPIC, "--partition", "0", stdin="record\n")
+        record = "x" * 10_000 + "\n"  # too large to be kept in memory
+        node.millrace("produce", TOPIC, "--partition", "0", stdin=record)
         self.disks[0].tell("hang read")
         consumer = self.enterContext(subprocess.Popen([harness.BIN / "millrace", "-b", node.address, "consume", TOPIC, "--num", "1"],
                                                       stdout=subprocess.PIPE, text=True))
@@ -102,7 +103,7 @@ class HungDiskTest(unittest.TestCase):
         [reason] = [each for each in health["reasons"] if each["kind"] == "disk_slow"]
         self.assertIn("a disk operation (read) has not returned", reason["message"])
         self.release_disks()
-        self.assertEqual(consumer.communicate(timeout=60)[0], "record\n")
+        self.assertEqual(consumer.communicate(timeout=60)[0], record)
 
 
 if __name__ == "__main__":

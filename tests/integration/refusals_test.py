@@ -175,7 +175,7 @@ class RefusalsTest(unittest.TestCase):
         node.start()
         self.addCleanup(lambda: node.process.poll() is None and node.kill())
         node.create_topic("rotten")
-        for value in ("sound", "needle"):
+        for value in ("sound", "needle" + "x" * 10_000):  # too large to be kept in memory
             node.millrace("produce", "rotten", stdin=value + "\n")
         segment = next((self.data / "rotten-0").glob("*.log"))
         with open(segment, "r+b") as file:

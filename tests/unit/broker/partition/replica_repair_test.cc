@@ -139,6 +139,23 @@ TEST_CASE("the last in-sync replica keeps serving with corrupt records") {
   REQUIRE(group.damaged.empty());
 }
 
+TEST_CASE("a consumer is not idle where a log has lost its end") {
+  ReplicaGroup group(1, 1, kSmallSegments);
+  damage(group, 5);
+  group.stop(kOne, false);
+  group.start(kOne);
+  group.elect(kOne);
+  for (const Offset offset : {Offset(4), Offset(5)}) {
+    group.fetch(offset);
+    group.settle();
+  }
+  INFO(group.partition(kOne).describe());
+  REQUIRE_FALSE(group.fetched.at(0).error);
+  REQUIRE_FALSE(group.fetched.at(0).records.empty());
+  REQUIRE(group.fetched.at(0).idle_offset == kNoOffset);
+  REQUIRE_SAME_CODE(group.fetched.at(1).error->code, ErrorCode::kStorageError);
+}
+
 TEST_CASE("a follower that cannot read a record copies it from the leader, which stays") {
   ReplicaGroup group(3, 2, kSmallSegments);
   damage(group, 2);
