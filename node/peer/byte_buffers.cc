@@ -1,6 +1,7 @@
 #include "node/peer/byte_buffers.h"
 
 #include <grpc/grpc_security_constants.h>
+#include <grpc/slice.h>
 #include <grpcpp/security/auth_context.h>
 #include <grpcpp/support/byte_buffer.h>
 #include <grpcpp/support/slice.h>
@@ -16,6 +17,8 @@ void release(void* bytes) {
 
 /// From so many bytes on fresh pages cost more than the copy into them.
 constexpr std::size_t kLargeBytes = 64 << 10;
+/// Below this mean size, copying the pieces of a frame costs less than a slice for each.
+constexpr std::size_t kCopiedPieceBytes = 2 << 10;
 
 SharedBytes gather(const grpc::ByteBuffer& buffer, const FrameMemory& memory) {
   std::vector<grpc::Slice> slices;
@@ -43,6 +46,13 @@ grpc::ByteBuffer to_buffer(SharedBytes bytes) {
 }
 
 grpc::ByteBuffer to_buffer(BytesChain bytes) {
+  if (bytes.size() < bytes.pieces().size() * kCopiedPieceBytes) {
+    grpc_slice copy = grpc_slice_malloc(bytes.size());
+    std::uint8_t* to = GRPC_SLICE_START_PTR(copy);
+    for (const auto& piece : bytes.pieces()) to = std::copy_n(piece.data(), piece.size(), to);
+    const grpc::Slice slice(copy, grpc::Slice::STEAL_REF);
+    return {&slice, 1};
+  }
   std::vector<grpc::Slice> slices;
   slices.reserve(bytes.pieces().size());
   for (const auto& piece : bytes.pieces()) slices.push_back(to_slice(piece));

@@ -151,7 +151,7 @@ void put(const broker::ReplicaMessage& message, wire::Part* to) {
   std::visit(
       [to](const auto& each) {
         const auto topic = as_text(each.id.topic_id.uuid().bytes());
-        to->set_topic_id(topic.data(), topic.size());
+        to->mutable_topic_id()->assign(topic);  // set_topic_id() would allocate twice
         to->set_partition(each.id.partition.value());
         to->set_leader_epoch(each.leader_epoch.value());
         to->set_session(each.session.value());

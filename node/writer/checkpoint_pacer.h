@@ -11,39 +11,40 @@
 
 namespace millrace::node {
 
-/// Spreads the steps of one checkpoint over time, so that they take a third of a cloud volume's
-/// operations. Commit rounds would otherwise wait in the volume's queue behind thousands of syncs.
+/// Spreads the steps of one checkpoint over time, so that they take at most a third of a cloud
+/// volume's operations. Commit rounds would otherwise wait in the volume's queue behind thousands
+/// of syncs.
 ///
 /// Owner: a WriterThread, which shares it with the thread that runs the checkpoint.
 class CheckpointPacer {
  public:
   /// These run without a pause between them, so that the file system commits them together.
-  static constexpr std::size_t kStepsPerSlice = 32;
-  /// Each step delays the next slice by the time that the volume needs for this many bytes. gp3
-  /// allows one operation for 42 kB of its base bandwidth, and a step takes about 1.6.
+  static constexpr std::size_t kStepsPerSlice = 16;
+  /// Each step adds the time that the volume needs for this many bytes to the pause after its
+  /// slice. gp3 allows one operation for 42 kB of its base bandwidth, and a step takes about 1.6.
   static constexpr double kBytesPerStep = 200e3;
-  static constexpr Duration kSliceIntervalMax = std::chrono::milliseconds(100);
+  static constexpr Duration kPauseMin = std::chrono::milliseconds(15);
+  static constexpr Duration kPauseMax = std::chrono::milliseconds(50);
 
   /// `capacity` is the volume's, in bytes a second, or 0 if it is unknown.
   explicit CheckpointPacer(std::uint64_t capacity);
 
-  /// From the start of one slice to the start of the next.
-  [[nodiscard]] Duration slice_interval() const { return slice_interval_; }
+  [[nodiscard]] Duration pause() const { return pause_; }
 
   /// Runs the steps with `run_all`, and returns when all are done.
   void run(std::vector<Task> steps, const storage::RunAll& run_all);
 
   /// The remaining steps run at full speed. Any thread.
   void stop_pacing();
-  [[nodiscard]] bool is_pacing() const;
 
  private:
-  void pause_until(std::chrono::steady_clock::time_point deadline);
+  [[nodiscard]] bool is_pacing() const;
+  void wait();
 
-  Duration slice_interval_{0};
+  Duration pause_ = kPauseMin;
   mutable Mutex mutex_;  // guards all below
   CondVar stopped_;
-  bool is_pacing_ ABSL_GUARDED_BY(mutex_);
+  bool is_pacing_ ABSL_GUARDED_BY(mutex_) = true;
 };
 
 }  // namespace millrace::node

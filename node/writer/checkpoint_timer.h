@@ -13,6 +13,9 @@ inline constexpr std::chrono::milliseconds kCheckpointInterval = std::chrono::se
 /// to start its own checkpoint, which would follow one of the timer within seconds.
 inline constexpr std::chrono::milliseconds kBusyCheckpointInterval = std::chrono::minutes(5);
 
+/// A checkpoint that follows the last one sooner is not paced: the journal fills too quickly.
+inline constexpr std::chrono::milliseconds kPacedCheckpointIntervalMin = std::chrono::seconds(10);
+
 /// Between the beginnings of two checkpoints: one that fails for lack of space must not spin.
 inline constexpr std::chrono::milliseconds kCheckpointPause(20);
 

@@ -296,7 +296,9 @@ bool WriterThread::is_checkpoint_urgent(bool is_finishing) const {
 
 void WriterThread::begin_checkpoint(bool is_finishing) {
   // The pauses occupy a thread of the pool, and other background work needs one too.
-  const bool is_paced = pool_.background_threads() > 1 && !is_checkpoint_urgent(is_finishing);
+  const bool is_paced =
+      pool_.background_threads() > 1 && !is_checkpoint_urgent(is_finishing) &&
+      std::chrono::steady_clock::now() - last_checkpoint_ >= kPacedCheckpointIntervalMin;
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
   job_out_ = true;
@@ -304,7 +306,8 @@ void WriterThread::begin_checkpoint(bool is_finishing) {
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
   checkpointed_rounds_ = writer_->counters().rounds;
-  checkpoint_pacer_ = std::make_shared<CheckpointPacer>(is_paced ? capacity_.load() : 0);
+  checkpoint_pacer_ = std::make_shared<CheckpointPacer>(capacity_);
+  if (!is_paced) checkpoint_pacer_->stop_pacing();
   pool_.post_background(
       [this, checkpoint = std::move(checkpoint), pacer = checkpoint_pacer_]() mutable {
         checkpoint->run(

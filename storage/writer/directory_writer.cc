@@ -14,10 +14,9 @@ namespace {
 constexpr double kCheckpointFill = 0.05;
 /// ... or when so many small files wait for one.
 constexpr std::size_t kDeferredFilesMax = 8192;
-/// From this fill on, a checkpoint does not wait for a backlog of truncations and restarts.
-constexpr double kBacklogFillMax = 0.5;
-/// From this fill on, a checkpoint has to run at full speed.
-constexpr double kUrgentCheckpointFill = 0.25;
+/// From this fill on, a checkpoint runs at full speed, and does not wait for a backlog of
+/// truncations and restarts.
+constexpr double kUrgentCheckpointFill = 0.5;
 
 /// Where in its file a partition's pieces of write-back end, from 0 to below kWriteBackBytes:
 /// evenly apart for the partitions of one topic.
@@ -248,7 +247,7 @@ bool DirectoryWriter::wants_checkpoint() const {
   const bool much = counters_.bytes_written - bytes_checkpointed_ >=
                     std::max(kCheckpointEveryBytes, journal_.bytes());
   if (journal_full_ || file_changes_.lacks_space()) return true;
-  if (low && journal_.fill() > kBacklogFillMax) return true;
+  if (low && journal_.fill() > kUrgentCheckpointFill) return true;
   // A flush would have to wait for the checkpoint.
   const auto is_flushing = [&](const TopicPartitionId& id) { return logs_.at(id).flushing; };
   return (checkpoint_awaited_ || low || much || deferred_.size() > kDeferredFilesMax) &&

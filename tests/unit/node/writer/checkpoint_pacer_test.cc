@@ -32,26 +32,23 @@ std::vector<std::size_t> run_steps(CheckpointPacer& pacer, std::size_t count,
 }
 
 TEST_CASE("checkpoint pacer: 3,000 replicas take about ten seconds on gp3") {
-  const Duration time = CheckpointPacer(kGp3Capacity).slice_interval() * (2 * 3'000 / kSlice);
+  const Duration time = CheckpointPacer(kGp3Capacity).pause() * (2 * 3'000 / kSlice);
   REQUIRE(std::chrono::round<std::chrono::seconds>(time).count() == 9);
-  REQUIRE(CheckpointPacer(1).slice_interval() == CheckpointPacer::kSliceIntervalMax);
+  REQUIRE(CheckpointPacer(1).pause() == CheckpointPacer::kPauseMax);
+  REQUIRE(CheckpointPacer(UINT64_MAX).pause() == CheckpointPacer::kPauseMin);
+  REQUIRE(CheckpointPacer(0).pause() == CheckpointPacer::kPauseMin);
 }
 
 TEST_CASE("checkpoint pacer: steps run in slices, with pauses between them") {
   CheckpointPacer pacer(kGp3Capacity);
   const auto begin = std::chrono::steady_clock::now();
   REQUIRE(run_steps(pacer, 2 * kSlice + 1) == std::vector<std::size_t>{kSlice, kSlice, 1});
-  REQUIRE(std::chrono::steady_clock::now() - begin >= 2 * pacer.slice_interval());
+  REQUIRE(std::chrono::steady_clock::now() - begin >= 2 * pacer.pause());
 }
 
 TEST_CASE("checkpoint pacer: the remaining steps run together once pacing stops") {
   CheckpointPacer pacer(kGp3Capacity);
   REQUIRE(run_steps(pacer, 10 * kSlice, 3) == std::vector<std::size_t>{kSlice, 9 * kSlice});
-}
-
-TEST_CASE("checkpoint pacer: a volume of unknown capacity is not paced") {
-  CheckpointPacer pacer(0);
-  REQUIRE(run_steps(pacer, 10 * kSlice) == std::vector<std::size_t>{10 * kSlice});
 }
 
 }  // namespace

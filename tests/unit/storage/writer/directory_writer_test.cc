@@ -423,7 +423,7 @@ TEST_CASE("a running checkpoint becomes urgent when something waits for it") {
   REQUIRE(f.round());
   REQUIRE_FALSE(f.writer->is_checkpoint_urgent());
   SECTION("the second journal file, long before it is full") {
-    while (f.position < kJournalBytesMin * 3 / 4) {
+    while (f.position < kJournalBytesMin * 4 / 5) {
       f.writer->submit(f.append(20'000));
       REQUIRE(f.round());
     }
