@@ -69,20 +69,31 @@ void set_state(StackNode& node, State state, std::string activity) {
   node.activity = std::move(activity);
 }
 
-/// A launch that has failed before the stack's latest update may succeed now.
+TimestampMs parse_aws_time(const std::string& text) {
+  return parse_moment(text, wall_now(), "").value_or(kNoTimestamp);
+}
+
+/// When the stack's latest operation has last changed a resource, or else when it began.
+TimestampMs last_change_of(const AwsCli& aws, const StackDescription& stack) {
+  const auto response = aws.call(
+      {"cloudformation", "describe-stack-events", "--stack-name", stack.id, "--max-items", "1"});
+  TimestampMs last = parse_aws_time(stack.changed_at);
+  for (const Json& event : list_in(response.value_or(Json()), "StackEvents"))
+    last = std::max(last, parse_aws_time(text_in(event, "Timestamp")));
+  return last;
+}
+
+/// A launch that has failed before or during the stack's latest update may succeed now.
 void judge_without_instance(const AwsCli& aws, const StackDescription& stack, const Json& group,
                             StackNode& node) {
   node.activity = "gets a new instance";
   const auto response =
       aws.call({"autoscaling", "describe-scaling-activities", "--auto-scaling-group-name",
                 text_in(group, "AutoScalingGroupName"), "--max-items", "1"});
-  const auto time_of = [](const std::string& text) {
-    return parse_moment(text, wall_now(), "").value_or(kNoTimestamp);
-  };
   for (const Json& activity : list_in(response.value_or(Json()), "Activities")) {
     const std::string code = text_in(activity, "StatusCode");
     if ((code == "Failed" || code == "Cancelled") &&
-        time_of(text_in(activity, "StartTime")) >= time_of(stack.changed_at))
+        parse_aws_time(text_in(activity, "StartTime")) >= last_change_of(aws, stack))
       set_state(node, State::kFailed, "gets no instance: " + text_in(activity, "StatusMessage"));
   }
 }

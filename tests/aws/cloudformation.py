@@ -247,7 +247,7 @@ class Stack:
         except ResourceFailure as failure:
             reason = str(failure)
         resource.status = f"{verb}_FAILED" if reason else f"{verb}_COMPLETE"
-        self.events.append({"EventId": str(len(self.events)), "LogicalResourceId": resource.name, "ResourceType": resource.definition["Type"],
+        self.events.append({"EventId": str(len(self.events)), "Timestamp": now_text(), "LogicalResourceId": resource.name, "ResourceType": resource.definition["Type"],
                             "ResourceStatus": resource.status, **({"ResourceStatusReason": reason} if reason else {})})
         return not reason
 

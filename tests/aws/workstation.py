@@ -108,8 +108,8 @@ class Operations:
     def cloudformation_describe_stacks(self, stack_name=None):
         return {"Stacks": [each.describe() for each in ([self.stack(stack_name)] if stack_name else self.stacks) if stack_name or each.status != "DELETE_COMPLETE"]}
 
-    def cloudformation_describe_stack_events(self, stack_name):
-        return {"StackEvents": self.stack(stack_name).events[::-1]}
+    def cloudformation_describe_stack_events(self, stack_name, max_items=None):
+        return {"StackEvents": self.stack(stack_name).events[::-1][:max_items and int(max_items)]}
 
     def cloudformation_list_stacks(self, stack_status_filter):
         return {"StackSummaries": [each.describe() for each in self.stacks if each.status == stack_status_filter]}
