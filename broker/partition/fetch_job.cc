@@ -121,6 +121,15 @@ void FetchJob::on_read(const Find& find, Result<storage::ReadResult> read) {
   take(*partition, std::move(start), std::move(read));
 }
 
+/// Whether a fetch at `offset`, where a read has ended, would return neither records nor an error.
+/// A read also ends at corruption, and at the end of what a follower has written.
+bool FetchJob::is_idle_at(Offset offset, const LocalReplica& replica,
+                          const PartitionFetchResult& part) const {
+  const Offset limit = request_.read_committed ? part.last_stable_offset : part.high_watermark;
+  return !part.has_more && offset >= limit && offset <= part.high_watermark &&
+         replica.knows_end() && !replica.log->corruption();
+}
+
 /// Returns false if no record is left and the partition has more batches, in the next segment for
 /// example. The next read of the partition then starts after the empty batches.
 bool FetchJob::hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part) {
@@ -155,9 +164,7 @@ void FetchJob::take(Partition& partition, PlannedRead start, Result<storage::Rea
     part.has_more = read->next < start.plan->limit;
     if (request_.hides_empty_batches && read->has_empty_batch && !hide_empty_batches(*read, part))
       return;
-    // A read that has ended at corruption is followed by an error.
-    if (!part.has_more && !part.has_only_empty_batch && read->next <= part.high_watermark &&
-        partition.replica().knows_end() && !partition.replica().log->corruption())
+    if (!part.has_only_empty_batch && is_idle_at(read->next, partition.replica(), part))
       part.idle_offset = read->next;
     bytes_ += read->bytes.size();
     memory_bytes_ += read->memory_bytes;

@@ -58,6 +58,8 @@ class FetchJob {
   void take(Partition& partition, PlannedRead start, Result<storage::ReadResult> read);
   void read_remote(Partition& partition, PlannedRead start);
   bool try_admit(const storage::ReadPlan& plan);
+  [[nodiscard]] bool is_idle_at(Offset offset, const LocalReplica& replica,
+                                const PartitionFetchResult& part) const;
   bool hide_empty_batches(storage::ReadResult& read, PartitionFetchResult& part);
 
   ShardFetchRequest request_;

@@ -33,7 +33,8 @@ class FollowerProgress {
   bool on_ack(const ReplicaAck& ack, Offset log_end, MonotonicTime now);
   /// Called when the leader writes new records. `written_end` is the end offset before that write.
   void on_write(Offset written_end, MonotonicTime now);
-  void restart_lag_clock(MonotonicTime now) { caught_up_at_ = now; }
+  /// The follower may lack any number of records, so it has not kept up either.
+  void restart_lag_clock(MonotonicTime now) { caught_up_at_ = keeps_up_since_ = now; }
   /// The leader has sent the records below `next`, with this high watermark and log start offset.
   void on_sent(Offset next, Offset high_watermark, Offset log_start);
   /// Delays the return to the ISR of a follower that was removed for being too slow. The delay

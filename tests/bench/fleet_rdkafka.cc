@@ -28,7 +28,7 @@ constexpr std::size_t kValueBytes = 500;
 constexpr std::chrono::seconds kDrainTime{30};
 
 [[noreturn]] void exit_with(const std::string& message) {
-  std::cerr << "bench_fleet: " << message << std::endl;
+  std::cerr << "bench_fleet: " << message << '\n';
   std::_Exit(1);
 }
 
@@ -78,7 +78,8 @@ class FleetLoad {
     const std::scoped_lock lock(mutex_);
     std::ranges::sort(latencies_);
     std::cout << records << ' ' << latencies_.size() << ' ' << milliseconds(50) << ' '
-              << milliseconds(99) << std::endl;
+              << milliseconds(99) << '\n'
+              << std::flush;
   }
 
  private:

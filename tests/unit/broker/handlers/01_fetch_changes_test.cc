@@ -230,7 +230,8 @@ TEST_CASE("fetch: idle partitions cost no lookup, and a record ends the wait at 
     REQUIRE(world.positions.at({"t", partition}) == 1);
   }
   REQUIRE(world.authorizer.consumer_decisions == 0);
-  REQUIRE(world.broker.shard(1).topic_counters().at("t").fetch_requests == 5 * 4);
+  REQUIRE(world.broker.shard(1).topic_counters().at("t").fetch_requests ==
+          20);  // 5 requests, 4 partitions
 }
 
 TEST_CASE("fetch: the end of a session removes its watches") {

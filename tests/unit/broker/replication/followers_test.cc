@@ -77,6 +77,17 @@ TEST_CASE("a replica that was too slow waits before it joins again, unless it is
   }
 }
 
+TEST_CASE("the high watermark does not wait for a follower that the leader's reads delay") {
+  Fixture f({kLeader, kSecond}, 2);
+  f.attach(kSecond, 100, kBegin);
+  f.attach(kThird, 10, kBegin);
+  for (auto now = kBegin; now < kBegin + 2 * kKeepUpTime; now += kIsrCheckInterval) {
+    f.followers.restart_lag_clock(kThird, now);
+    REQUIRE(f.wanted(now).empty());
+    REQUIRE(f.followers.replicas().high_watermark(Offset(50)) == Offset(100));
+  }
+}
+
 TEST_CASE("a follower that attaches with less than it had acknowledged counts with less") {
   Fixture f({kLeader, kSecond}, 2);
   f.attach(kSecond, 80, kBegin);

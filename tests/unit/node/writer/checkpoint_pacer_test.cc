@@ -32,7 +32,7 @@ std::vector<std::size_t> run_steps(CheckpointPacer& pacer, std::size_t count,
 }
 
 TEST_CASE("checkpoint pacer: 3,000 replicas take about ten seconds on gp3") {
-  const Duration time = CheckpointPacer(kGp3Capacity).pause() * (2 * 3'000 / kSlice);
+  const Duration time = CheckpointPacer(kGp3Capacity).pause() * (6'000 / kSlice);  // two steps each
   REQUIRE(std::chrono::round<std::chrono::seconds>(time).count() == 9);
   REQUIRE(CheckpointPacer(1).pause() == CheckpointPacer::kPauseMax);
   REQUIRE(CheckpointPacer(UINT64_MAX).pause() == CheckpointPacer::kPauseMin);
