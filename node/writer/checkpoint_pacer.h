@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/clock.h"
-#include "node/loops/mutex.h"
+#include "node/loops/event.h"
 #include "storage/steps.h"
 
 namespace millrace::node {
@@ -35,16 +35,11 @@ class CheckpointPacer {
   void run(std::vector<Task> steps, const storage::RunAll& run_all);
 
   /// The remaining steps run at full speed. Any thread.
-  void stop_pacing();
+  void stop_pacing() { stopped_.set(); }
 
  private:
-  [[nodiscard]] bool is_pacing() const;
-  void wait();
-
   Duration pause_ = kPauseMin;
-  mutable Mutex mutex_;  // guards all below
-  CondVar stopped_;
-  bool is_pacing_ ABSL_GUARDED_BY(mutex_) = true;
+  Event stopped_;
 };
 
 }  // namespace millrace::node

@@ -73,6 +73,7 @@ class FleetLoad {
     }
     const std::size_t records = produce(rate, began, began + round(time));
     const Clock::time_point end = Clock::now() + kDrainTime;
+    // Polls, because a signal from the consumers would add to the work that is measured.
     while (read_count() < records * groups_ && Clock::now() < end)
       std::this_thread::sleep_for(std::chrono::milliseconds(10));
     const std::scoped_lock lock(mutex_);
