@@ -2,6 +2,7 @@
 
 #include <absl/container/inlined_vector.h>
 
+#include <array>
 #include <bit>
 #include <concepts>
 #include <cstdint>
@@ -69,6 +70,14 @@ class SharedBytes {
     const ByteView view(*owner);
     return {std::move(owner), view};
   }
+  /// Takes one allocation. `fill` has to write every byte of the MutableByteView that it gets.
+  template <class Fill>
+  static SharedBytes make(std::size_t size, Fill fill) {
+    auto owner = std::make_shared_for_overwrite<std::uint8_t[]>(size);
+    const MutableByteView view(owner.get(), size);
+    fill(view);
+    return {std::move(owner), view};
+  }
   static SharedBytes copy_of(ByteView bytes) { return own({bytes.begin(), bytes.end()}); }
 
   [[nodiscard]] ByteView view() const { return view_; }
@@ -104,14 +113,16 @@ class BytesChain {
   BytesChain& operator=(const BytesChain&) = default;
   /// `other` is empty afterwards.
   BytesChain(BytesChain&& other) noexcept
-      : pieces_(std::move(other.pieces_)), bytes_(other.bytes_) {
-    other.clear();
-  }
+      : few_(std::move(other.few_)),
+        many_(std::move(other.many_)),
+        count_(std::exchange(other.count_, 0)),
+        bytes_(std::exchange(other.bytes_, 0)) {}
   BytesChain& operator=(BytesChain&& other) noexcept {
     if (this == &other) return *this;
-    pieces_ = std::move(other.pieces_);
-    bytes_ = other.bytes_;
-    other.clear();
+    few_ = std::move(other.few_);
+    many_ = std::move(other.many_);
+    count_ = std::exchange(other.count_, 0);
+    bytes_ = std::exchange(other.bytes_, 0);
     return *this;
   }
   ~BytesChain() = default;
@@ -119,26 +130,35 @@ class BytesChain {
   void append(SharedBytes piece) {
     if (piece.empty()) return;
     bytes_ += piece.size();
-    pieces_.push_back(std::move(piece));
+    if (count_++ < kFew) {
+      few_[count_ - 1] = std::move(piece);
+      return;
+    }
+    if (many_.empty()) {
+      many_.reserve(4 * kFew);
+      for (SharedBytes& each : few_) many_.push_back(std::move(each));
+    }
+    many_.push_back(std::move(piece));
   }
   void append(BytesChain&& chain) {
-    for (auto& piece : chain.pieces_) append(std::move(piece));
-    chain.clear();
+    BytesChain taken(std::move(chain));
+    SharedBytes* const first = taken.count_ > kFew ? taken.many_.data() : taken.few_.data();
+    for (SharedBytes& piece : std::span(first, taken.count_)) append(std::move(piece));
   }
   /// Requires: `chain` is another one.
   void append(const BytesChain& chain) {
-    for (const auto& piece : chain.pieces_) append(piece);
+    for (const auto& piece : chain.pieces()) append(piece);
   }
 
   /// Valid until the chain is changed or moved.
   [[nodiscard]] std::span<const SharedBytes> pieces() const {
-    return {pieces_.data(), pieces_.size()};
+    return {count_ > kFew ? many_.data() : few_.data(), count_};
   }
   /// The pieces for a gathering write.
   [[nodiscard]] absl::InlinedVector<ByteView, 4> views() const {
     absl::InlinedVector<ByteView, 4> views;
-    views.reserve(pieces_.size());
-    for (const auto& piece : pieces_) views.push_back(piece.view());
+    views.reserve(pieces().size());
+    for (const auto& piece : pieces()) views.push_back(piece.view());
     return views;
   }
   /// Total bytes of all pieces.
@@ -147,7 +167,7 @@ class BytesChain {
   [[nodiscard]] std::vector<std::uint8_t> flatten() const {
     std::vector<std::uint8_t> all;
     all.reserve(bytes_);
-    for (const auto& piece : pieces_)
+    for (const auto& piece : pieces())
       all.insert(all.end(), piece.view().begin(), piece.view().end());
     return all;
   }
@@ -158,13 +178,13 @@ class BytesChain {
   }
 
  private:
-  void clear() {
-    pieces_.clear();
-    bytes_ = 0;
-  }
+  /// An appended batch has two pieces: its new header and the rest.
+  static constexpr std::size_t kFew = 2;
 
-  // An appended batch has two pieces: its new header and the rest.
-  absl::InlinedVector<SharedBytes, 2> pieces_;
+  // All pieces are in one of these two. An absl::InlinedVector takes much longer to move.
+  std::array<SharedBytes, kFew> few_;
+  std::vector<SharedBytes> many_;
+  std::size_t count_ = 0;
   std::size_t bytes_ = 0;
 };
 

@@ -16,6 +16,8 @@ find_package(prometheus-cpp REQUIRED)
 find_package(Catch2 REQUIRED)
 find_package(benchmark REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)
+# Asio would allocate each wake-up of a loop with aligned_alloc(), which has no fast path in glibc.
+add_compile_definitions(BOOST_ASIO_DISABLE_STD_ALIGNED_ALLOC BOOST_ASIO_DISABLE_BOOST_ALIGN)
 
 # Chart.js draws the console's charts, and is compiled into the program.
 find_file(MILLRACE_CHART_JS chart.min.js PATHS /usr/share/javascript/chart.js NO_CMAKE_FIND_ROOT_PATH REQUIRED)

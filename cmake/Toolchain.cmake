@@ -13,6 +13,7 @@ option(MILLRACE_WERROR "Treat warnings as errors" ON)
 option(MILLRACE_UNITY "Compile files in groups: all of them in a fraction of the time, one of them not alone" ON)
 set(MILLRACE_GROUP_SIZE 96 CACHE STRING "The most files in one group of MILLRACE_UNITY")
 set(MILLRACE_FUZZER_COVERAGE -fsanitize=fuzzer-no-link CACHE STRING "The coverage instrumentation of ASan builds")
+set(MILLRACE_PROFILE "" CACHE STRING "The step of a profile-guided build with g++: record or use")
 option(MILLRACE_PRECOMPILED_HEADERS "Use precompiled headers, and no ccache" OFF)
 
 # Libraries and programs share a precompiled header, so they need the same kind of code: the compiler's default.
@@ -22,7 +23,7 @@ endif()
 
 # A precompiled header holds absolute paths, so another checkout must not get it from ccache.
 find_program(CCACHE ccache)
-if(CCACHE AND NOT MILLRACE_PRECOMPILED_HEADERS)
+if(CCACHE AND NOT MILLRACE_PRECOMPILED_HEADERS AND NOT MILLRACE_PROFILE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
   set(CMAKE_C_COMPILER_LAUNCHER ${CCACHE})
 endif()
@@ -45,6 +46,15 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 if(MILLRACE_WERROR)
   add_compile_options(-Werror)
+endif()
+
+if(MILLRACE_PROFILE STREQUAL record)
+  add_compile_options(-fprofile-generate -fprofile-update=atomic)
+  add_link_options(-fprofile-generate)
+elseif(MILLRACE_PROFILE STREQUAL use)
+  # Code that the training does not reach is optimised as without a profile, not for size.
+  add_compile_options(-fprofile-use -fprofile-partial-training -Wno-missing-profile -flto=auto -fno-fat-lto-objects)
+  add_link_options(-flto=auto)
 endif()
 
 if(MILLRACE_SANITIZER)

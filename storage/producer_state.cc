@@ -81,7 +81,7 @@ const ProducerEntry* ProducerState::find(ProducerId producer) const {
   return found == producers_.end() ? nullptr : &found->second;
 }
 
-std::set<IdleProducer>& ProducerState::idle_set_of(const ProducerEntry& entry) {
+IdleProducers& ProducerState::idle_set_of(const ProducerEntry& entry) {
   const bool is_new =
       !entry.batches.empty() && entry.batches.back().first_sequence() == Sequence(0);
   return is_new ? new_ : established_;
@@ -122,7 +122,7 @@ ProducerEntry& ProducerState::unlist(ProducerId producer) {
     return producers_[producer];
   }
   idle_set_of(found->second).erase(idle_key(producer, found->second));
-  open_.erase({found->second.open_from, producer});
+  if (found->second.is_in_transaction()) open_.erase({found->second.open_from, producer});
   return found->second;
 }
 
@@ -130,7 +130,7 @@ void ProducerState::enlist(ProducerId producer, const ProducerEntry& entry) {
   if (entry.is_in_transaction()) {
     open_.emplace(entry.open_from, producer);
   } else {
-    std::set<IdleProducer>& idle = idle_set_of(entry);
+    IdleProducers& idle = idle_set_of(entry);
     idle.insert(idle.end(), idle_key(producer, entry));
   }
 }
@@ -225,7 +225,7 @@ void ProducerState::recall(const kafka::BatchHeader& header) {
 }
 
 void ProducerState::expire(TimestampMs now, std::int64_t expiry_ms) {
-  for (const std::set<IdleProducer>* idle : {&new_, &established_}) {
+  for (const IdleProducers* idle : {&new_, &established_}) {
     while (!idle->empty() && now - idle->begin()->last_seen >= expiry_ms)
       forget(producers_.find(idle->begin()->id));
   }

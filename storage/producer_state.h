@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/container/btree_set.h>
 #include <absl/container/inlined_vector.h>
 
 #include <array>
@@ -67,6 +68,8 @@ struct IdleProducer {
   friend auto operator<=>(const IdleProducer&, const IdleProducer&) = default;
 };
 
+using IdleProducers = absl::btree_set<IdleProducer>;
+
 /// Whether the oldest of the producers that have sent only their first batch is evicted before the
 /// oldest of the others. A flood of new producers thus displaces itself. New ones keep a quarter of
 /// the entries, so that a retry of a first batch is still recognized. Null: there is none of that
@@ -124,8 +127,8 @@ class ProducerState {
   /// Requires: the producer is among new_producers() or established_producers().
   void evict(ProducerId producer);
   [[nodiscard]] std::uint64_t eviction_count() const { return eviction_count_; }
-  [[nodiscard]] const std::set<IdleProducer>& new_producers() const { return new_; }
-  [[nodiscard]] const std::set<IdleProducer>& established_producers() const { return established_; }
+  [[nodiscard]] const IdleProducers& new_producers() const { return new_; }
+  [[nodiscard]] const IdleProducers& established_producers() const { return established_; }
 
   /// Whether the state differs from its last snapshot, in the format with or without earlier
   /// batches.
@@ -170,7 +173,7 @@ class ProducerState {
 
   /// The entry, made if need be, and out of the three sets until enlist().
   ProducerEntry& unlist(ProducerId producer);
-  std::set<IdleProducer>& idle_set_of(const ProducerEntry& entry);
+  IdleProducers& idle_set_of(const ProducerEntry& entry);
   void make_room();
   void enlist(ProducerId producer, const ProducerEntry& entry);
   void close_transaction(ProducerEntry& entry, const kafka::TransactionMarker& marker, Offset at);
@@ -179,8 +182,8 @@ class ProducerState {
   std::uint32_t producers_max_;
   std::map<ProducerId, ProducerEntry> producers_;
   /// Invariant: every producer is in one of these three.
-  std::set<IdleProducer> new_;  // have sent only their first batch
-  std::set<IdleProducer> established_;
+  IdleProducers new_;  // have sent only their first batch
+  IdleProducers established_;
   std::set<std::pair<Offset, ProducerId>> open_;
   std::deque<Closing> closing_;  // by marker offset
   AbortedIndex aborted_;

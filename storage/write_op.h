@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -39,6 +41,8 @@ struct SumEntry {
 
   friend bool operator==(const SumEntry&, const SumEntry&) = default;
 };
+/// The entries of one append, which mostly has one batch.
+using SumEntries = absl::InlinedVector<SumEntry, 2>;
 
 /// Names one incarnation of one Log towards the writer and back. `generation` grows when the Log
 /// takes back what it handed out before: after a failed write, and with each truncation. After a
@@ -70,7 +74,7 @@ struct AppendOp {
   std::shared_ptr<SegmentFiles> segment;
   std::uint64_t position;
   BytesChain bytes;
-  std::vector<SumEntry> sums;
+  SumEntries sums;
   Offset end_offset;  // log end offset after this write
   LeaderEpoch epoch;  // of the last batch
   Durability durability;

@@ -17,8 +17,9 @@ ShareAcquisition::ShareAcquisition(HandlerContext& context, Token token, ShareMe
   std::vector<ShardIndex> order;
   for (const TopicPartitionId& id : partitions) {
     const ShardIndex owner = context.owner_of(id);
-    if (!by_shard_.contains(owner)) order.push_back(owner);
-    by_shard_[owner].push_back(id);
+    const auto [owned, is_new] = by_shard_.try_emplace(owner);
+    if (is_new) order.push_back(owner);
+    owned->second.push_back(id);
   }
   for (const ShardIndex owner : order) to_ask_.push_back(by_shard_[owner]);
   advance(context);

@@ -139,12 +139,14 @@ void LocalReplica::flush_writes() const {
   if (!log || !log->has_ops()) return;
   // A follower returns the credit for such an append together with its acknowledgement.
   constexpr std::size_t kSmallAppendBytes = 128 << 10;
-  for (auto& op : log->take_ops()) {
+  std::vector<storage::WriteOp>& writes = context.output.writes;
+  const std::size_t first = writes.size();
+  log->move_ops_to(writes);
+  for (storage::WriteOp& op : std::span(writes).subspan(first)) {
     if (auto* const append = std::get_if<storage::AppendOp>(&op)) {
       append->is_write_awaited = is_leader() || append->bytes.size() > kSmallAppendBytes ||
                                  append->durability == storage::Durability::kMemory;
     }
-    context.output.writes.push_back(std::move(op));
   }
 }
 

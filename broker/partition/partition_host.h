@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/container/btree_set.h>
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
@@ -173,8 +174,8 @@ class PartitionHost {
   std::map<TopicPartitionId, std::unique_ptr<Partition>> partitions_;
   absl::flat_hash_map<TopicPartitionId, Partition*> by_id_;  // never iterated; the same partitions
   std::uint64_t unwritten_bytes_ = 0;
-  std::set<TopicPartitionId> with_waiters_;  // or have had some since the last tick
-  std::set<TopicPartitionId> active_;        // see ShardAccount::is_active
+  absl::btree_set<TopicPartitionId> with_waiters_;  // or have had some since the last tick
+  absl::btree_set<TopicPartitionId> active_;        // see ShardAccount::is_active
   std::set<TopicPartitionId> offline_;
   std::set<TopicPartitionId> leaving_;  // unassigned, but still handing over to a new leader
   HeldAppends held_appends_;

@@ -7,8 +7,8 @@ namespace millrace::broker {
 namespace {
 
 /// `is_member` says whether `set` has the id, which saves most lookups.
-void set_membership(std::set<TopicPartitionId>& set, const TopicPartitionId& id, bool& is_member,
-                    bool has_to_be_member) {
+void set_membership(absl::btree_set<TopicPartitionId>& set, const TopicPartitionId& id,
+                    bool& is_member, bool has_to_be_member) {
   if (std::exchange(is_member, has_to_be_member) == has_to_be_member) return;
   if (has_to_be_member) {
     set.insert(id);
@@ -158,7 +158,7 @@ bool ShardReplication::check_isr(Partition& partition) {
 
 void ShardReplication::check_isrs() {
   std::vector<Partition*> released;
-  std::erase_if(unsettled_, [&](const TopicPartitionId& id) {
+  absl::erase_if(unsettled_, [&](const TopicPartitionId& id) {
     Partition& partition = *find_(id);
     partition.account().is_unsettled = !check_isr(partition);
     if (partition.leader() != nullptr &&

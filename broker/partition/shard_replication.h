@@ -1,7 +1,8 @@
 #pragma once
 
+#include <absl/container/btree_set.h>
+
 #include <functional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -56,14 +57,14 @@ class ShardReplication {
   const PublishChanges publish_changes_;
   ReplicaFeed feed_;
   IsrRequests isr_requests_;
-  std::set<TopicPartitionId> unsettled_;  // led here, and their ISR may have to change
-  std::set<TopicPartitionId> ticking_;    // see Partition::needs_ticks()
+  absl::btree_set<TopicPartitionId> unsettled_;  // led here, and their ISR may have to change
+  absl::btree_set<TopicPartitionId> ticking_;    // see Partition::needs_ticks()
   MonotonicTime next_isr_check_;
   // The partitions whose offsets the followers get at the next tick, and those whose high watermark
   // has last changed in the current and in the previous kHighWatermarkDelay.
-  std::set<TopicPartitionId> changed_offsets_;
-  std::set<TopicPartitionId> just_committed_;
-  std::set<TopicPartitionId> committed_earlier_;
+  absl::btree_set<TopicPartitionId> changed_offsets_;
+  absl::btree_set<TopicPartitionId> just_committed_;
+  absl::btree_set<TopicPartitionId> committed_earlier_;
   MonotonicTime next_delayed_offsets_;
 };
 

@@ -95,8 +95,21 @@ void SharePartition::acquire(ReplyAddress fetch, const std::string& member, Shar
   advance();
 }
 
-void SharePartition::end_fetch(ReplyAddress fetch, bool is_abandoned) {
+bool SharePartition::try_skip(ReplyAddress fetch, const std::string& member,
+                              ShareFetchBudget budget) {
+  if (state_.is_fenced() || woken_fetch_ || !reader_.is_idle() || reader_.has_work()) return false;
+  const auto known = members_.find(member);
+  if (known == members_.end() || state_.located_count() < known->second.locate_number) return false;
   stop_waiting(fetch);
+  known->second.seen_at = used_at_ = shard_.now.mono;
+  if (!budget.has_records) waiting_.push_back({fetch, member, known->second.locate_number});
+  return true;
+}
+
+void SharePartition::end_fetch(ReplyAddress fetch, bool is_abandoned) {
+  const bool was_woken = woken_fetch_ == fetch_id_of(fetch);
+  stop_waiting(fetch);
+  if (!was_woken && !is_abandoned) return;
   ShareWindow* const window = state_.window();
   if (is_abandoned && window != nullptr) window->undo(fetch_id_of(fetch));
   advance();

@@ -36,6 +36,10 @@ class SharePartition {
   /// called at once.
   void acquire(ReplyAddress fetch, const std::string& member, ShareFetchBudget budget,
                ShareReader::Done done);
+  /// Does what acquire() would do if the partition has nothing for a known member, at less cost: a
+  /// fetch passes many such partitions. Returns false in all other cases.
+  [[nodiscard]] bool try_skip(ReplyAddress fetch, const std::string& member,
+                              ShareFetchBudget budget);
   void end_fetch(ReplyAddress fetch, bool is_abandoned);
   void acknowledge(const std::string& member, std::span<const Acknowledgement> acknowledgements,
                    OnAcknowledged done);

@@ -31,18 +31,24 @@ const ShareConfig& SharePartitions::config_of(const std::string& group) {
   return config->second;
 }
 
-SharePartition* SharePartitions::find(const SharePartitionId& id) {
-  const auto found = partitions_.find(id);
-  return found == partitions_.end() ? nullptr : found->second.get();
+SharePartition* SharePartitions::find(std::string_view group, const TopicPartitionId& id) {
+  const auto found = by_id_.find(Key(group, id));
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+SharePartitions::Partitions::iterator SharePartitions::erase(Partitions::iterator partition) {
+  by_id_.erase(Key(partition->first.group, partition->first.partition));
+  return partitions_.erase(partition);
 }
 
 SharePartition* SharePartitions::find_or_create(const SharePartitionId& id) {
-  if (SharePartition* const known = find(id)) return known;
+  if (SharePartition* const known = find(id.group, id.partition)) return known;
   const std::optional<LeaderEpoch> epoch = own_leader_epoch(shard_, id.partition);
   if (!epoch) return nullptr;
   if (partitions_.size() < shard_.limits.share_partitions()) {
     auto made = std::make_unique<SharePartition>(shard_, client_, id, *epoch, config_of(id.group));
-    return partitions_.emplace(id, std::move(made)).first->second.get();
+    const auto& [kept_id, partition] = *partitions_.emplace(id, std::move(made)).first;
+    return by_id_[Key(kept_id.group, kept_id.partition)] = partition.get();
   }
   if (!std::exchange(has_warned_of_limit_, true)) {
     shard_.output.reports.emplace_back(PartitionWarning{
@@ -63,7 +69,7 @@ void SharePartitions::on_metadata() {
       ++each;
     } else {
       resigned.push_back(std::move(each->second));
-      each = partitions_.erase(each);
+      each = erase(each);
     }
   }
   for (const auto& partition : resigned) partition->resign();
@@ -71,7 +77,8 @@ void SharePartitions::on_metadata() {
 
 void SharePartitions::on_tick() {
   for (const auto& [id, partition] : partitions_) partition->on_tick();
-  std::erase_if(partitions_, [](const auto& each) { return each.second->is_idle(); });
+  for (auto each = partitions_.begin(); each != partitions_.end();)
+    each = each->second->is_idle() ? erase(each) : std::next(each);
 }
 
 // --- Fetches ---
@@ -102,7 +109,12 @@ void SharePartitions::acquire_next(Round& round) {
   const TopicPartitionId& id = request.partitions[round.next++];
   if (lacks_lease(shard_.metadata, id))
     return round.response.partitions.push_back({id, not_leader()});
-  SharePartition* const partition = find_or_create({request.who.group, id});
+  SharePartition* partition = find(request.who.group, id);
+  if (partition == nullptr) {
+    partition = find_or_create({request.who.group, id});
+  } else if (partition->try_skip(request.reply_to, request.who.member, round.response.budget)) {
+    return;
+  }
   if (partition == nullptr) {
     if (!own_leader_epoch(shard_, id)) round.response.partitions.push_back({id, not_leader()});
     return;
@@ -123,16 +135,14 @@ void SharePartitions::handle(const EndShareFetch& request) {
     round->second.end = request;
     return;
   }
-  SharePartitionId id{request.group, {}};
-  for (const TopicPartitionId& each : request.partitions) {
-    id.partition = each;
-    if (SharePartition* const partition = find(id))
+  for (const TopicPartitionId& id : request.partitions) {
+    if (SharePartition* const partition = find(request.group, id))
       partition->end_fetch(request.reply_to, request.is_abandoned);
   }
 }
 
 void SharePartitions::handle(const SharePartitionAdded& added) {
-  if (SharePartition* const partition = find({added.who.group, added.id}))
+  if (SharePartition* const partition = find(added.who.group, added.id))
     partition->on_added_to_session(added.who.member);
 }
 
@@ -143,7 +153,7 @@ void SharePartitions::handle(const AcknowledgeRequest& request) {
     shard_.output.send(reply_to.shard, AcknowledgeResponse{reply_to.token, id, std::move(outcome)});
   };
   if (lacks_lease(shard_.metadata, request.id)) return respond(not_leader());
-  if (SharePartition* const partition = find({request.who.group, request.id}))
+  if (SharePartition* const partition = find(request.who.group, request.id))
     return partition->acknowledge(request.who.member, request.acknowledgements, respond);
   respond(own_leader_epoch(shard_, request.id)
               ? ShareOutcome{KafkaError::kInvalidRecordState, kNoRecordsHeld}
@@ -151,7 +161,7 @@ void SharePartitions::handle(const AcknowledgeRequest& request) {
 }
 
 void SharePartitions::handle(const ReleaseShareRecords& request) {
-  if (SharePartition* const partition = find({request.who.group, request.id}))
+  if (SharePartition* const partition = find(request.who.group, request.id))
     partition->release(request.who.member);
 }
 

@@ -1,9 +1,13 @@
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "broker/share/share_partition.h"
@@ -49,7 +53,12 @@ class SharePartitions {
     std::optional<EndShareFetch> end{};  // that has arrived meanwhile
   };
 
-  SharePartition* find(const SharePartitionId& id);
+  using Partitions = std::map<SharePartitionId, std::unique_ptr<SharePartition>>;
+  /// The group points into a key of `partitions_`.
+  using Key = std::pair<std::string_view, TopicPartitionId>;
+
+  SharePartition* find(std::string_view group, const TopicPartitionId& id);
+  Partitions::iterator erase(Partitions::iterator partition);
   /// Returns null if this node does not lead the partition, or has too many share-partitions.
   SharePartition* find_or_create(const SharePartitionId& id);
   void run(Round& round);
@@ -59,8 +68,9 @@ class SharePartitions {
   ShardContext& shard_;
   ShareClient& client_;
   const HighWatermarkOf high_watermark_of_;
-  std::map<SharePartitionId, std::unique_ptr<SharePartition>> partitions_;
-  std::map<std::uint64_t, Round> rounds_;  // by fetch id
+  Partitions partitions_;
+  absl::flat_hash_map<Key, SharePartition*> by_id_;  // never iterated
+  std::map<std::uint64_t, Round> rounds_;            // by fetch id
   /// By group, for those with settings of their own; the empty id stands for all others.
   std::map<std::string, ShareConfig> configs_;
   bool has_warned_of_limit_ = false;

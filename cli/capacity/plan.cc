@@ -27,6 +27,12 @@ constexpr std::int64_t kVolumeGibMin = 20;
 /// As deploy/aws/node.yaml has it.
 constexpr std::int64_t kRootVolumeGib = 16;
 
+/// Processor time of each replica and of each consumer group; see docs/operations/capacity.md.
+constexpr double kCpuSecondsPerBatch = 20e-6;
+constexpr double kCpuSecondsPerByte = 5e-9;
+/// With more partitions a batch takes twice as long, because their state misses the caches.
+constexpr std::int64_t kCachedPartitionsMax = 1'000;
+
 std::int64_t rounded_up(double value) {
   return std::llround(std::ceil(value));
 }
@@ -77,6 +83,16 @@ IngressLimit iops_limit(const Workload& load, const CapacityPlan& plan, const In
           left * plan.nodes / per_byte.normal, zone_down, load.peak_bytes_per_second / zone_down};
 }
 
+IngressLimit cpu_limit(const Workload& load, int nodes, double vcpus) {
+  const double per_batch = kCpuSecondsPerBatch * (load.partitions > kCachedPartitionsMax ? 2 : 1);
+  const double per_byte = kCpuSecondsPerByte + per_batch / load.batch_bytes;
+  const double normal = per_byte * (load.replication + load.consumer_groups);
+  const double zone_down = per_byte * (load.replication + load.consumer_groups / kOtherZones);
+  const double cores = vcpus * nodes;
+  return {"cpu", fmt::format("{:g} x {} / {:.3g}", vcpus, nodes, normal * 1e6), cores / normal,
+          cores / zone_down, load.peak_bytes_per_second * zone_down / cores};
+}
+
 /// The network is sized for uncompressed replication, to which a busy leader falls back, and for
 /// uncompressed objects.
 std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& plan,
@@ -98,13 +114,15 @@ std::vector<IngressLimit> limits_of(const Workload& load, const CapacityPlan& pl
   // Only one replica receives these bytes.
   const double not_stored = load.topic_compression - 1 + tier_load(load).remote_groups;
   const double readers = load.consumer_groups + (load.is_tiered ? 1 : 0);  // with the upload
-  return {
+  std::vector limits{
       limit("volume", static_cast<double>(plan.volume_mibps) * kMiB, disk_bytes(load)),
       limit("ebs", type.ebs_mb_per_second * 1e6, disk_bytes(load)),
       limit("network_in", network, {replicas + not_stored, replicas + not_stored / kOtherZones}),
       limit("network_out", network,
             {readers + replicas - 1, (readers + followers_left) / kOtherZones}),
       iops_limit(load, plan, type)};
+  if (type.vcpus) limits.push_back(cpu_limit(load, plan.nodes, *type.vcpus));
+  return limits;
 }
 
 MonthlyCost cost_of(const Workload& load, const CapacityPlan& plan, const Prices& prices) {
@@ -179,7 +197,7 @@ void provision_volume(const Workload& load, const PlanChoices& choices, Capacity
 void estimate_rebuild(const Workload& load, const PlanChoices& choices, CapacityPlan& plan) {
   double copy_rate = std::numeric_limits<double>::infinity();
   for (const IngressLimit& limit : plan.limits) {
-    if (limit.name == "network_out") continue;
+    if (limit.name == "network_out" || limit.name == "cpu") continue;
     // A replica catches up in large appends, which bypass the journal.
     const bool is_disk_bandwidth = limit.name == "volume" || limit.name == "ebs";
     const double weight = is_disk_bandwidth ? 1 / plan.write_amplification : 1;

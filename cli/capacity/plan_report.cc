@@ -194,6 +194,11 @@ std::vector<std::string> plan_warnings(const Workload& load, const CapacityPlan&
                     "storage is {} TiB in a region; "
                     "ask for more in Service Quotas before you deploy",
                     plan.gp3_quota_tib(), kDefaultGp3QuotaTib));
+  if (std::ranges::count(plan.limits, "cpu", &IngressLimit::name) == 0)
+    warnings.push_back(
+        fmt::format("warning: the plan leaves out processor time; add instance.{}.vcpus to the "
+                    "file of --prices",
+                    plan.instance));
   if (load.replication < kZones)
     warnings.emplace_back(
         "warning: with fewer than 3 replicas the loss of a zone stops writes, or leaves one copy");
@@ -214,9 +219,14 @@ Problem why_it_does_not_fit(const Workload& load, const CapacityPlan& plan) {
     why = fmt::format("each volume needs {} GiB", plan.needed_gib);
   if (load.replication > plan.nodes)
     why = fmt::format("{} replicas need as many nodes", load.replication);
-  return {ExitCode::kFailed, "DOES_NOT_FIT", plan.instance, "the workload does not fit: " + why,
-          "allow more or larger nodes (--prices adds types), compress, keep less, or use several "
-          "clusters"};
+  const bool is_short_of_cpu = why.ends_with("limit cpu");
+  return {
+      ExitCode::kFailed, "DOES_NOT_FIT", plan.instance, "the workload does not fit: " + why,
+      is_short_of_cpu
+          ? "allow more or larger nodes (--prices adds types), or send larger batches with a "
+            "higher linger.ms"
+          : "allow more or larger nodes (--prices adds types), compress, keep less, or use several "
+            "clusters"};
 }
 
 }  // namespace
@@ -239,10 +249,10 @@ Shape plan_shape() {
             kObjects,
             "the most ingress that each resource allows",
             false,
-            {{"name", kString, "volume, ebs, network_in, network_out or iops"},
+            {{"name", kString, "volume, ebs, network_in, network_out, iops or cpu"},
              {"formula", kString,
               "MB/s of a node x nodes / times that each byte passes; for iops, IOPS x nodes "
-              "/ operations per MB"},
+              "/ operations per MB; for cpu, vCPUs x nodes / seconds per MB"},
              {"mb_per_second", kInteger, "with all zones"},
              {"zone_down_mb_per_second", kInteger, "without one zone"},
              {"used_percent", kInteger, "the peak's share of the smaller limit"},

@@ -60,6 +60,8 @@ Answer<void> take_instance(PriceLines& lines, Prices& prices) {
   if (lines.left.contains(key + ".ebs_iops"))
     CLI_TRY(lines.take_number(key + ".ebs_iops", type.ebs_iops.emplace(), 1 / kPriceNumberMax,
                               kInstanceIopsMax));
+  if (lines.left.contains(key + ".vcpus"))
+    CLI_TRY(lines.take_number(key + ".vcpus", type.vcpus.emplace(), 1 / kPriceNumberMax));
   return lines.take_number(key + ".network_gbit_per_second", type.network_gbit_per_second,
                            1 / kPriceNumberMax);
 }

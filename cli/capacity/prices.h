@@ -15,6 +15,7 @@ struct InstanceType {
   double ebs_mb_per_second = 0;
   double network_gbit_per_second = 0;
   std::optional<double> ebs_iops;  // without it, only the volume limits operations
+  std::optional<double> vcpus;     // without it, processor time is no limit
 };
 
 struct S3Prices {

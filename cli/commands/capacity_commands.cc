@@ -242,7 +242,8 @@ std::vector<Option> plan_options() {
        .fallback = "2; 1 with other compression or --from-cluster"},
       {.names = "--batch-size",
        .value = "SIZE",
-       .text = "mean size of a batch as producers send it; up to 128KiB it is written twice",
+       .text = "mean size of a batch as producers send it, after --compression; many producers "
+               "with keys send about one record in each",
        .fallback = "16KiB"},
       {.names = "--retention",
        .value = "DURATION",
@@ -304,7 +305,8 @@ Command capacity_plan_command() {
       .path = "capacity plan",
       .summary = "Estimate nodes, disks, network and monthly cost on AWS",
       .details =
-          "Plans for three zones, so that the peak takes at most 80 % of what disks and network "
+          "Plans for three zones, so that the peak takes at most 80 % of what disks, network and "
+          "processors "
           "sustain, also while a zone is lost. Exits with 1 when the workload does not fit. Only "
           "--from-cluster connects to a cluster.",
       .options = plan_options(),

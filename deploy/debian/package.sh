@@ -4,11 +4,11 @@
 
 packages=.local/package
 
-# package [--portable] [--release NAME] [--arch A] [--version V] [--try]: prints where the package is.
+# package [--portable] [--guided] [--release NAME] [--arch A] [--version V] [--try]: prints where the package is.
 package() {
-  local release='' version='' trial='' portable='' native arch
+  local release='' version='' trial='' portable='' guided='' native arch
   native=$(native_arch)
-  arch=$native # the functions below read these two, and portable
+  arch=$native # the functions below read these two, portable and guided
   while [ $# -gt 0 ]; do
     case $1 in
       --release | --arch | --version)
@@ -17,14 +17,17 @@ package() {
         shift
         ;;
       --portable) portable=yes ;;
+      --guided) guided=yes ;;
       --try) trial=yes ;;
-      *) fail "package does not take '$1'; it takes --portable, --release NAME, --arch A, --version V and --try" ;;
+      *) fail "package does not take '$1'; it takes --portable, --guided, --release NAME, --arch A, --version V and --try" ;;
     esac
     shift
   done
   [[ $release =~ ^[a-z]*$ ]] || fail "--release $release: name a release of Debian, such as trixie"
   [ "$arch" = "$native" ] || [ "$arch" = arm64 ] || fail "--arch $arch: this machine builds for $native, and cross-builds for arm64 only"
   [ "$arch" = "$native" ] || [ -z "$trial" ] || fail "--try installs the package, which takes a machine with $arch"
+  [ "$arch" = "$native" ] || [ -z "$guided" ] || fail "--guided runs the programs, which takes a machine with $arch"
+  [ -z "$guided" ] || [ -z "${MILLRACE_BUILD:-}" ] || fail "--guided makes a build of its own; unset MILLRACE_BUILD"
   if is_supported_debian || [ -n "${MILLRACE_IN_ROOT:-}" ]; then release=${release:-$(codename)}; fi
   release=${release:-$default_release}
   version=${version:-$(source_version)}
@@ -43,7 +46,7 @@ package() {
 # try_package RELEASE VERSION: tests this package and a newer one in a minimal chroot.
 try_package() {
   local newer=$2+newer
-  make_package "$1" "$newer"
+  MILLRACE_IS_BUILT=yes make_package "$1" "$newer"
   as_root tests/package/trial.sh "$1" "$PWD/$packages/$1/trial" "$(made "$1" "$2")" "$(made "$1" "$newer")" >&2
   rm -f "$packages/$1/"*"_$newer+deb"*.deb
   as_root rm -rf "$packages/$1/trial"
@@ -62,7 +65,7 @@ made() {
 make_package() {
   local root=$1-$arch
   if [ -z "${MILLRACE_IN_ROOT:-}" ] && [ "$root" != "$(codename)-$native" ]; then
-    dev_in_root "$root" package ${portable:+--portable} --release "$1" --arch "$arch" --version "$2" >/dev/null
+    dev_in_root "$root" package ${portable:+--portable} ${guided:+--guided} --release "$1" --arch "$arch" --version "$2" >/dev/null
     return
   fi
   if [ "$arch" = "$native" ]; then
@@ -76,6 +79,10 @@ make_package() {
     exit
   fi
   mkdir -p "$packages/$1"
+  if [ -n "$guided" ]; then
+    build_guided
+    local MILLRACE_BUILD=$PWD/build/guided
+  fi
   # The tests name a build that is complete, while ninja may still build other targets in its folder.
   [ -n "${MILLRACE_BUILD:-}" ] || build release millraced millrace
   if [ -n "$portable" ]; then
@@ -84,6 +91,24 @@ make_package() {
   else
     pack "$1" "$2+deb$(debian_release)"
   fi
+}
+
+# Builds programs that record a profile, runs a load on them, and builds them again with that profile.
+build_guided() {
+  local log
+  # Held until ./dev exits: another run would put recording programs in the place of those that this one packs.
+  mkdir -p build
+  exec 8>build/guided-package.lock
+  flock 8
+  [ -z "${MILLRACE_IS_BUILT:-}" ] || return 0
+  log=$(log_of guided)
+  cmake --fresh --preset guided -DMILLRACE_PROFILE=record >"$log" || fail "cmake --preset guided failed; see $log"
+  build guided millraced millrace bench_fleet bench_rdkafka
+  find build/guided -name '*.gcda' -delete
+  say "recording a profile of three nodes under load"
+  MILLRACE_BIN=$PWD/build/guided/bin /usr/bin/python3 tests/bench/train.py >"$log" 2>&1 || fail "the load failed; see $log"
+  cmake --preset guided -DMILLRACE_PROFILE=use >"$log" || fail "cmake --preset guided failed; see $log"
+  build guided millraced millrace
 }
 
 codename() {
@@ -102,7 +127,7 @@ source_version() {
   echo "$version"
 }
 
-# pack RELEASE VERSION: packages the contents of build/release. Different versions may be packed at the same time.
+# pack RELEASE VERSION: packages $MILLRACE_BUILD, or else build/release. Different versions may be packed at the same time.
 pack() {
   local work=$packages/$1/packing-$2-$arch log
   local staging=$work/staging

@@ -113,15 +113,11 @@ ClientService::ClientService(Surroundings surroundings, Options options, Cluster
       read_throttle_([this] { return directory_.counters(); }),
       compaction_(around_.files, around_.clock,
                   [this](broker::ShardIndex to, broker::CompactionDone done) {
-                    std::vector<broker::ShardMessage> messages;
-                    messages.push_back({std::move(done)});
-                    shards_[to.value()]->post(std::move(messages));
+                    shards_[to.value()]->post({std::move(done)});
                   }),
       group_store_(directory_.path() + kGroupStore, around_.disk_operations,
                    [this](broker::ShardIndex to, broker::GroupStoreDone done) {
-                     std::vector<broker::ShardMessage> messages;
-                     messages.push_back({std::move(done)});
-                     shards_[to.value()]->post(std::move(messages));
+                     shards_[to.value()]->post({std::move(done)});
                    }),
       connections_by_files_(options.connections_max),
       log_level_(around_.config.log_level),
@@ -234,10 +230,9 @@ void ClientService::connect_shards() {
 std::unique_ptr<ReplicationHost> ClientService::make_replication() {
   std::vector<ReplicationHost::Shard> shards;
   for (const auto& each : shards_) {
-    shards.push_back(
-        {&each->loop(), [shard = each.get()](std::vector<broker::ShardMessage> messages) {
-           shard->post(std::move(messages));
-         }});
+    shards.push_back({&each->loop(), [shard = each.get()](broker::ShardMessage message) {
+                        shard->post(std::move(message));
+                      }});
   }
   return std::make_unique<ReplicationHost>(around_.config.node_id, std::move(shards), blocks_,
                                            around_.config.memory_bytes / kMemoryPartsForCompression,
@@ -282,9 +277,7 @@ MetadataHost::PublishExits ClientService::publish_exits(Loop& metadata_loop) {
                             LogsByShard logs) { publish(image, made_end, std::move(logs)); },
           .reply =
               [this](broker::ShardIndex shard, broker::CommandDone done) {
-                std::vector<broker::ShardMessage> messages;
-                messages.push_back({std::move(done)});
-                shards_[shard.value()]->post(std::move(messages));
+                shards_[shard.value()]->post({std::move(done)});
               },
           .lease = [this](const broker::Lease& lease) { tell_shards(lease); }};
 }
@@ -292,9 +285,7 @@ MetadataHost::PublishExits ClientService::publish_exits(Loop& metadata_loop) {
 template <class Message>
 void ClientService::tell_shards(const Message& message) {
   for (const auto& each : shards_) {
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({message});
-    each->post(std::move(messages));
+    each->post({message});
   }
 }
 
@@ -360,15 +351,13 @@ void ClientService::publish(const controller::ImagePtr& image, Offset made_end, 
   replication_->on_image(image, replication_compression_);
   logs.resize(shards_.size());
   for (std::size_t i = 0; i < shards_.size(); ++i) {
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({broker::MetadataPublished{image, std::move(logs[i]), made_end}});
-    shards_[i]->post(std::move(messages));
+    shards_[i]->post({broker::MetadataPublished{image, std::move(logs[i]), made_end}});
   }
 }
 
 /// On the writer thread.
 void ClientService::deliver(std::vector<storage::WriterEvent> events) {
-  std::vector<broker::WriterReport> reports(shards_.size());
+  absl::InlinedVector<broker::WriterReport, 16> reports(shards_.size());
   for (auto& event : events) {
     if (const auto* fenced = std::get_if<storage::DirectoryFenced>(&event)) {
       report_fenced(fenced->error);
@@ -383,12 +372,10 @@ void ClientService::deliver(std::vector<storage::WriterEvent> events) {
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     if (reports[i].events.empty()) continue;
     const bool wakes = std::ranges::any_of(reports[i].events, is_awaited);
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({std::move(reports[i])});
     if (wakes) {
-      shards_[i]->post(std::move(messages));
+      shards_[i]->post({std::move(reports[i])});
     } else {
-      shards_[i]->post_without_wakeup(std::move(messages));
+      shards_[i]->post_without_wakeup({std::move(reports[i])});
     }
   }
 }

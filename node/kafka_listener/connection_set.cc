@@ -86,9 +86,11 @@ void ConnectionSet::end_turn_later() {
 
 void ConnectionSet::end_turn() {
   end_turn_scheduled_ = false;
-  for (const auto id : std::exchange(to_flush_, {})) {
+  flushing_.swap(to_flush_);
+  for (const auto id : flushing_) {
     if (auto* connection = find(id)) connection->flush();
   }
+  flushing_.clear();
   for (auto& entry : std::exchange(retired_, {})) {
     if (entry.on_gone) std::move(entry.on_gone)();
   }

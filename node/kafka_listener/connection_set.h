@@ -110,6 +110,7 @@ class ConnectionSet final : private ConnectionHost {
   std::vector<std::uint8_t> scratch_;
   absl::flat_hash_map<broker::ConnectionId, Entry> connections_;
   std::vector<broker::ConnectionId> to_flush_;
+  std::vector<broker::ConnectionId> flushing_;  // empty between turns
   ByMemoryUse<std::deque<broker::ConnectionId>> paused_;
   ByMemoryUse<MemoryBudget::Decisions> decisions_;   // at the last sweep
   std::deque<broker::ConnectionId> urgent_lookups_;  // take turns with the other lookups

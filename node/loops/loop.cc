@@ -5,17 +5,16 @@
 #include <boost/asio/post.hpp>
 
 #include "base/check.h"
+#include "base/reused_vector.h"
 #include "node/loops/threads.h"
 
 namespace millrace::node {
 namespace {
 
-/// Keeps the vector's memory for the next tasks, unless a burst has made it large.
 void run_and_clear(std::vector<Task>& tasks) {
   constexpr std::size_t kKeptTasksMax = 1'024;
   for (Task& task : tasks) std::move(task)();
-  tasks.clear();
-  if (tasks.capacity() > kKeptTasksMax) tasks.shrink_to_fit();
+  clear_keeping(tasks, kKeptTasksMax);
 }
 
 }  // namespace

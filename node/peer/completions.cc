@@ -15,19 +15,25 @@ namespace {
 thread_local bool polls_completions = false;
 thread_local bool is_completing_inline = false;
 
+struct CompletionTag {
+  Completion completion;
+  PendingOperations* operations = nullptr;  // which count this one, if any
+};
+
 void run_completion(void* tag, bool ok) {
-  const std::unique_ptr<Completion> completion(static_cast<Completion*>(tag));
-  std::move (*completion)(ok);
+  const std::unique_ptr<CompletionTag> done(static_cast<CompletionTag*>(tag));
+  std::move(done->completion)(ok);
+  if (done->operations != nullptr) done->operations->release();
 }
 
 }  // namespace
 
 void* completion_tag(Completion completion) {
-  return new Completion(std::move(completion));
+  return new CompletionTag{std::move(completion)};
 }
 
 void discard_tag(void* tag) {
-  delete static_cast<Completion*>(tag);
+  delete static_cast<CompletionTag*>(tag);
 }
 
 std::size_t default_grpc_threads() {
@@ -79,10 +85,7 @@ void InlineCompletion::run(absl::FunctionRef<void()> begin) const {
 
 void* PendingOperations::tag(Completion completion) {
   hold();
-  return completion_tag([this, completion = std::move(completion)](bool ok) mutable {
-    std::move(completion)(ok);
-    release();
-  });
+  return new CompletionTag{std::move(completion), this};
 }
 
 void PendingOperations::release() {

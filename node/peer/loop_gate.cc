@@ -7,18 +7,18 @@ namespace millrace::node {
 
 namespace {
 
-void run_in_order(std::vector<Task> tasks) {
+void run_in_order(auto&& tasks) {
   for (Task& task : tasks) std::move(task)();
 }
 
 }  // namespace
 
-std::vector<Task> LoopGate::run_locked(Task task) {
+LoopGate::Work LoopGate::run_locked(Task task) {
   if (open_) std::move(task)();
   return std::exchange(after_task_, {});
 }
 
-std::vector<Task> LoopGate::lock_and_run(Task task) {
+LoopGate::Work LoopGate::lock_and_run(Task task) {
   const MutexLock lock(running_);
   return run_locked(std::move(task));
 }
@@ -28,19 +28,19 @@ void LoopGate::post(Task task) {
   loop_.post([self = shared_from_this(), task = std::move(task)]() mutable {
     auto work = self->lock_and_run(std::move(task));
     --self->posted_;
-    run_in_order(std::move(work));
+    run_in_order(work);
   });
 }
 
 void LoopGate::dispatch(Task task) {
-  std::vector<Task> work;
+  Work work;
   {
     const MutexLock lock(dispatching_);
     if (posted_ > 0 || !running_.try_lock()) return post(std::move(task));
     work = run_locked(std::move(task));
     running_.unlock();
   }
-  run_in_order(std::move(work));
+  run_in_order(work);
 }
 
 void LoopGate::run(Task task) {

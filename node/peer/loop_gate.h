@@ -1,10 +1,10 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
 #include <absl/functional/function_ref.h>
 
 #include <atomic>
 #include <memory>
-#include <vector>
 
 #include "base/clock.h"
 #include "node/loops/loop.h"
@@ -40,9 +40,11 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
   [[nodiscard]] bool is_open() const { return open_; }
 
  private:
+  using Work = absl::InlinedVector<Task, 2>;
+
   /// Returns what the task has passed to after_task(). Requires: `running_` is held.
-  std::vector<Task> run_locked(Task task);
-  std::vector<Task> lock_and_run(Task task);
+  Work run_locked(Task task);
+  Work lock_and_run(Task task);
 
   Loop& loop_;
   std::atomic<bool> open_{true};
@@ -51,7 +53,7 @@ class LoopGate : public std::enable_shared_from_this<LoopGate> {
   /// may take long.
   Mutex dispatching_;
   Mutex running_;  // held while a task runs; guards the next member
-  std::vector<Task> after_task_;
+  Work after_task_;
 };
 
 /// One moment in the future, on a loop. Starting again forgets the earlier moment.

@@ -110,12 +110,7 @@ FrameStream::Events ReplicaStreams::events_of(ReplicaStreamId id, const LinePtr&
           [this, id, weak](const std::string&) {
             if (!weak.expired()) lose(id);
           },
-          [this, id, weak](SharedBytes frame) {
-            handlers_.frame(id, std::move(frame));
-            // Outside the gate, because starting a read waits for a write on the same stream.
-            if (const auto self = weak.lock())
-              gate().after_task([stream = self->stream] { stream->read_next(); });
-          }};
+          [this, id](SharedBytes frame) { handlers_.frame(id, std::move(frame)); }};
 }
 
 /// Does nothing if there is no such stream.
@@ -135,7 +130,8 @@ void ReplicaStreams::lose(ReplicaStreamId id) {
 }
 
 void ReplicaStreams::read(ReplicaStreamId id) {
-  lines_.at(id)->stream->read_next();
+  // Outside the gate, because starting a read waits for a write on the same stream.
+  gate().after_task([stream = lines_.at(id)->stream] { stream->read_next(); });
 }
 
 bool ReplicaStreams::can_write(ReplicaStreamId id) const {

@@ -23,9 +23,9 @@ struct ReplicaStreamId {
 
 /// No handler may block.
 struct ReplicaStreamHandlers {
-  /// The handshake is complete. No frame is read before ReplicaStreams::read().
+  /// The handshake is complete.
   absl::AnyInvocable<void(ReplicaStreamId)> connected;
-  /// Receives the frames in order. The next frame is read when this returns.
+  /// Receives the frames in order, one for each call of ReplicaStreams::read().
   absl::AnyInvocable<void(ReplicaStreamId, SharedBytes)> frame;
   /// The frame given to write() has been sent; write() may be called again.
   absl::AnyInvocable<void(ReplicaStreamId)> written;
@@ -75,7 +75,8 @@ class ReplicaStreams {
   /// Sets all other nodes: this node dials them and accepts their streams. Closes the streams of
   /// every process that is not among them.
   void set_nodes(std::map<NodeId, RegisteredNode> nodes);
-  /// Begins to read. Requires: connected() was called for the stream, and nothing since.
+  /// Reads one frame. The end of a stream may go unnoticed while no read is pending. Requires: the
+  /// stream exists, and the frame of the previous call has arrived.
   void read(ReplicaStreamId id);
   /// Whether write() may be called: the stream exists and no write is pending.
   [[nodiscard]] bool can_write(ReplicaStreamId id) const;

@@ -28,16 +28,45 @@ std::uint32_t number_of(DataClass data_class) {
   return static_cast<std::uint32_t>(data_class);
 }
 
-/// The header of a frame with a few parts needs no allocation.
-class HeaderArena {
+/// An empty header whose memory the thread has used for earlier frames, because each new topic id
+/// would be an allocation. One at a time on each thread.
+class ReusedHeader {
  public:
-  wire::Header* make_header() {
-    return google::protobuf::Arena::CreateMessage<wire::Header>(&arena_);
+  ReusedHeader() {
+    if (kept_.header == nullptr)
+      kept_.header = google::protobuf::Arena::CreateMessage<wire::Header>(&kept_.arena);
   }
+  ~ReusedHeader() {
+    if (kept_.arena.SpaceAllocated() + kept_.encoded_bytes <= kKeptBytesMax) {
+      kept_.header->Clear();
+    } else {
+      kept_.header = nullptr;
+      kept_.encoded_bytes = 0;
+      kept_.arena.Reset();
+    }
+  }
+  ReusedHeader(const ReusedHeader&) = delete;
+  ReusedHeader& operator=(const ReusedHeader&) = delete;
+
+  [[nodiscard]] wire::Header* get() const { return kept_.header; }
+  /// The arena does not count the contents of strings, which the encoded size includes.
+  void add_encoded_bytes(std::size_t bytes) const { kept_.encoded_bytes += bytes; }
 
  private:
-  alignas(8) std::array<char, 4096> first_block_;
-  google::protobuf::Arena arena_{first_block_.data(), first_block_.size()};
+  /// The body of a part stays in the arena when the header is cleared.
+  static constexpr std::size_t kKeptBytesMax = 128 << 10;
+
+  struct Kept {
+    google::protobuf::Arena arena;
+    wire::Header* header = nullptr;
+    std::size_t encoded_bytes = 0;
+  };
+  static Kept& of_this_thread() {
+    thread_local Kept kept;
+    return kept;
+  }
+
+  Kept& kept_ = of_this_thread();
 };
 
 // --- Writing ---
@@ -163,11 +192,11 @@ void put(const broker::ReplicaMessage& message, wire::Part* to) {
 SharedBytes prefix_and(const wire::Header& header) {
   const auto size = header.ByteSizeLong();
   CHECK(size <= kFrameHeaderBytesMax);
-  std::vector<std::uint8_t> bytes(kPrefixBytes + size);
-  std::copy(kMagic.begin(), kMagic.end(), bytes.begin());
-  store_be(&bytes[kMagic.size()], static_cast<std::uint32_t>(size));
-  header.SerializeWithCachedSizesToArray(bytes.data() + kPrefixBytes);
-  return SharedBytes::own(std::move(bytes));
+  return SharedBytes::make(kPrefixBytes + size, [&](MutableByteView bytes) {
+    std::copy(kMagic.begin(), kMagic.end(), bytes.begin());
+    store_be(&bytes[kMagic.size()], static_cast<std::uint32_t>(size));
+    header.SerializeWithCachedSizesToArray(bytes.data() + kPrefixBytes);
+  });
 }
 
 // --- Reading ---
@@ -371,13 +400,15 @@ Result<broker::ReplicaMessage> take_part(const wire::Part& part, SharedBytes& re
 
 BytesChain encode(const ReplicaFrame& frame) {
   CHECK(frame.messages.size() <= kPartsPerFrameMax);
-  HeaderArena arena;
-  wire::Header* const header = arena.make_header();
+  const ReusedHeader reused;
+  wire::Header* const header = reused.get();
   header->set_data_class(number_of(frame.data_class));
   header->set_compression_slots(frame.compression_slots);
+  header->set_is_lone(frame.is_lone);
   header->mutable_parts()->Reserve(static_cast<int>(frame.messages.size()));
   for (const auto& message : frame.messages) put(message, header->add_parts());
   BytesChain bytes(prefix_and(*header));
+  reused.add_encoded_bytes(bytes.size());
   for (const auto& message : frame.messages) {
     if (const auto* data = std::get_if<broker::ReplicaData>(&message)) bytes.append(data->batches);
     const auto* share = std::get_if<broker::ShareMessage>(&message);
@@ -396,8 +427,9 @@ Result<ReplicaFrame> decode_replica_frame(const SharedBytes& bytes) {
   if (size > kFrameHeaderBytesMax || size > all.size() - kPrefixBytes) {
     return malformed("the header is too long");
   }
-  HeaderArena arena;
-  wire::Header* const header = arena.make_header();
+  const ReusedHeader reused;
+  wire::Header* const header = reused.get();
+  reused.add_encoded_bytes(size);
   if (!header->ParseFromArray(all.data() + kPrefixBytes, static_cast<int>(size))) {
     return malformed("the header is damaged");
   }
@@ -405,7 +437,8 @@ Result<ReplicaFrame> decode_replica_frame(const SharedBytes& bytes) {
     return malformed("too many parts");
   }
   PartReader read;
-  ReplicaFrame frame{read.data_class(header->data_class()), {}, header->compression_slots()};
+  ReplicaFrame frame{
+      read.data_class(header->data_class()), {}, header->compression_slots(), header->is_lone()};
   if (!read.ok()) return malformed("a class that this version does not know");
   auto records = bytes.slice(kPrefixBytes + size);
   frame.messages.reserve(static_cast<std::size_t>(header->parts_size()));

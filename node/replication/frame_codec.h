@@ -16,6 +16,8 @@ struct ReplicaFrame {
   std::vector<broker::ReplicaMessage> messages;
   /// How many zstd streams the sender can decompress from now on; 0 means unchanged.
   std::uint32_t compression_slots = 0;
+  /// From a leader: no further records are likely before this frame's are acknowledged.
+  bool is_lone = false;
 
   friend bool operator==(const ReplicaFrame&, const ReplicaFrame&) = default;
 };

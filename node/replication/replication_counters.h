@@ -22,6 +22,7 @@ struct ReplicationCounters {
   std::uint64_t bypassed_bytes = 0;   // see CompressionBypass
   std::uint64_t frames_in = 0;
   std::uint64_t frames_out = 0;
+  std::uint64_t deferred_reads = 0;  // see ReadDeferral
   /// Messages for a node without a stream, or with a new stream that the shard does not know yet.
   std::uint64_t messages_dropped = 0;
   /// Frames that could not be decoded, or that the other side may not send in its role.

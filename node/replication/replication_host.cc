@@ -12,6 +12,9 @@ namespace {
 /// replication thread. A larger frame would delay the shard's other partitions for too long.
 constexpr std::size_t kSentByShardBytesMax = 64 << 10;
 
+/// A deferred read waits for a write for at least this time, and at most for twice as long.
+constexpr Duration kDeferredReadCheck = std::chrono::milliseconds(25);
+
 ZoneTraffic zone_traffic_of(const TopicRecords& records) {
   using enum ZoneBytes;
   const auto plain = static_cast<double>(records.batches.size());
@@ -55,9 +58,14 @@ void ReplicationHost::start(Peers& peers) {
       loop_,
       {.connected = [this](ReplicaStreamId id) { on_connected(id); },
        .frame = [this](ReplicaStreamId id, const SharedBytes& frame) { on_frame(id, frame); },
-       .written = [this](ReplicaStreamId id) { send_next(id); },
+       .written =
+           [this](ReplicaStreamId id) {
+             resume_read(id, stream_states_.at(id));
+             send_next(id);
+           },
        .lost = [this](ReplicaStreamId id) { on_lost(id); }},
       [memory = memory_](std::size_t bytes) { return memory->block(bytes); });
+  read_timer_.emplace(loop_, streams_->gate().shared_from_this());
   streams_->gate().post([this, nodes = nodes_] { streams_->set_nodes(nodes); });
   loop_.start(&stop_preempting_on_wakeup);
   is_running_ = true;
@@ -75,6 +83,14 @@ void ReplicationHost::on_image(const controller::ImagePtr& image, std::string co
   {
     const MutexLock lock(mutex_);
     policy_.swap(policy);
+  }
+  if (is_running_) {
+    streams_->gate().post([this] {
+      for (auto& [id, stream] : stream_states_) {
+        stream.read_deferral.on_metadata(clock_.now());
+        resume_read(id, stream);
+      }
+    });
   }
   auto nodes = nodes_that_replicate(*image);
   if (nodes == nodes_) return;
@@ -133,9 +149,7 @@ void ReplicationHost::on_lost(ReplicaStreamId id) {
 
 void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
   for (auto& shard : shards_) {
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({broker::ReplicaStreamChanged{id.node, id.is_leader, is_connected}});
-    shard.post(std::move(messages));
+    shard.post({broker::ReplicaStreamChanged{id.node, id.is_leader, is_connected}});
   }
   count([&](ReplicationCounters& counters) {
     auto& streams = id.is_leader ? counters.from_leaders : counters.to_followers;
@@ -148,7 +162,6 @@ void ReplicationHost::notify_shards(ReplicaStreamId id, bool is_connected) {
 void ReplicationHost::on_frame(ReplicaStreamId id, const SharedBytes& bytes) {
   if (!is_compressed_frame(bytes.view())) return on_plain_frame(id, bytes, bytes.size());
   const StreamState& stream = stream_states_.at(id);
-  // The stream reads its next frame only after this work.
   streams_->gate().after_task([this, id, bytes, number = stream.number,
                                slots_max = stream.compression.announced_slots_max(),
                                decompressor = stream.decompressor] {
@@ -180,16 +193,45 @@ void ReplicationHost::on_plain_frame(ReplicaStreamId id, const Result<SharedByte
   StreamState& stream = stream_states_.at(id);
   if (!id.is_leader) stream.compression.on_announced_slots(frame->compression_slots);
   const auto ack_time = stream.ack_timer.on_received(*frame, now);
+  const bool is_read_deferred = stream.read_deferral.on_received(*frame, now);
   count([&](ReplicationCounters& counters) {
     if (ack_time) counters.ack_times.add(*ack_time, now);
     ++counters.frames_in;
+    if (is_read_deferred) ++counters.deferred_reads;
     counters.bytes_in[static_cast<std::size_t>(frame->data_class)] += received_bytes;
     bytes_for(id.node, counters.racks_in) += received_bytes;
   });
   deliver(id.node, std::move(frame->messages));
+  is_read_deferred ? defer_read(stream, now) : streams_->read(id);
+}
+
+void ReplicationHost::defer_read(StreamState& stream, MonotonicTime now) {
+  stream.read_deferred_at = now;
+  if (!std::exchange(is_read_timer_started_, true))
+    read_timer_->start(kDeferredReadCheck, [this] { check_deferred_reads(); });
+}
+
+void ReplicationHost::resume_read(ReplicaStreamId id, StreamState& stream) {
+  if (std::exchange(stream.read_deferred_at, std::nullopt)) streams_->read(id);
+}
+
+void ReplicationHost::check_deferred_reads() {
+  is_read_timer_started_ = false;
+  for (auto& [id, stream] : stream_states_) {
+    if (!stream.read_deferred_at) continue;
+    if (clock_.now() - *stream.read_deferred_at >= kDeferredReadCheck) {
+      resume_read(id, stream);
+    } else {
+      defer_read(stream, *stream.read_deferred_at);
+    }
+  }
 }
 
 void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> messages) {
+  if (messages.size() == 1) {
+    const auto shard = broker::shard_of(partition_of(messages.front()), shards_.size());
+    return shards_[shard.value()].post({broker::ReplicaMessages{from, std::move(messages)}});
+  }
   std::vector<std::vector<broker::ReplicaMessage>> by_shard(shards_.size());
   for (auto& message : messages) {
     const auto shard = broker::shard_of(partition_of(message), shards_.size());
@@ -199,9 +241,7 @@ void ReplicationHost::deliver(NodeId from, std::vector<broker::ReplicaMessage> m
   }
   for (std::size_t i = 0; i < shards_.size(); ++i) {
     if (by_shard[i].empty()) continue;
-    std::vector<broker::ShardMessage> posted;
-    posted.push_back({broker::ReplicaMessages{from, std::move(by_shard[i])}});
-    shards_[i].post(std::move(posted));
+    shards_[i].post({broker::ReplicaMessages{from, std::move(by_shard[i])}});
   }
 }
 
@@ -237,6 +277,7 @@ void ReplicationHost::send_next(ReplicaStreamId id) {
   const std::uint32_t slots = current->slot_count();
   ReplicaFrame frame = stream.queue.pop();
   stream.ack_timer.on_sent(frame, now);
+  stream.read_deferral.on_sending(frame);
   if (id.is_leader) frame.compression_slots = stream.compression.announce_slots(slots);
   OutgoingFrame outgoing{id.node, frame.data_class, encode(frame),
                          current->records_of(frame, id.node), current};

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "broker/shard_message.h"
@@ -16,6 +17,7 @@
 #include "node/peer/replica_streams.h"
 #include "node/replication/ack_timer.h"
 #include "node/replication/compression_policy.h"
+#include "node/replication/read_deferral.h"
 #include "node/replication/replication_counters.h"
 #include "node/replication/send_queue.h"
 #include "node/replication/stream_compression.h"
@@ -42,8 +44,8 @@ class ReplicationHost {
  public:
   struct Shard {
     Loop* loop = nullptr;
-    /// Posts messages to the shard, in order. Any thread.
-    absl::AnyInvocable<void(std::vector<broker::ShardMessage>)> post;
+    /// Posts a message to the shard, in order. Any thread.
+    absl::AnyInvocable<void(broker::ShardMessage)> post;
   };
   using Addressed = std::pair<NodeId, broker::ReplicaMessage>;
 
@@ -76,6 +78,8 @@ class ReplicationHost {
     std::uint64_t number = 0;        // unique among all streams so far
     std::size_t shards_missing = 0;  // shards that may still send for the previous stream
     AckTimer ack_timer;
+    ReadDeferral read_deferral;
+    std::optional<MonotonicTime> read_deferred_at;  // if no read is pending for that reason
     SendQueue queue;
     StreamCompression compression;
     // Used outside the gate, by the thread that has the stream's one write or read.
@@ -102,6 +106,9 @@ class ReplicationHost {
   void on_frame(ReplicaStreamId id, const SharedBytes& bytes);
   void on_plain_frame(ReplicaStreamId id, const Result<SharedBytes>& bytes,
                       std::size_t received_bytes);
+  void defer_read(StreamState& stream, MonotonicTime now);
+  void resume_read(ReplicaStreamId id, StreamState& stream);
+  void check_deferred_reads();
   void notify_shards(ReplicaStreamId id, bool is_connected);
   void deliver(NodeId from, std::vector<broker::ReplicaMessage> messages);
   void queue(std::vector<Addressed> messages);
@@ -122,9 +129,11 @@ class ReplicationHost {
   std::map<NodeId, RegisteredNode> nodes_;  // as last passed to `streams_`
   std::atomic<bool> is_running_ = false;
   Loop loop_{"replication"};
-  std::unique_ptr<ReplicaStreams> streams_;  // tasks of its gate own the next two members
+  std::unique_ptr<ReplicaStreams> streams_;  // tasks of its gate own the next four members
   std::map<ReplicaStreamId, StreamState> stream_states_;
   std::uint64_t last_number_ = 0;
+  std::optional<LoopTimer> read_timer_;
+  bool is_read_timer_started_ = false;
   mutable Mutex mutex_;
   ReplicationCounters counters_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const CompressionPolicy> policy_ ABSL_GUARDED_BY(mutex_);

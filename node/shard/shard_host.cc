@@ -5,6 +5,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "controller/metadata/command.h"
+#include "node/loops/post_after.h"
 #include "node/loops/threads.h"
 #include "node/memory/allocator.h"
 #include "node/shard/charge_cold_job.h"
@@ -107,20 +108,24 @@ void ShardHost::on_connection_closed(broker::ConnectionId connection) {
   after_shard();
 }
 
-void ShardHost::post(std::vector<broker::ShardMessage> messages) {
-  loop_.post([this, messages = std::move(messages)]() mutable { receive(std::move(messages)); });
+void ShardHost::post(broker::ShardMessage message) {
+  loop_.post([this, message = std::move(message)]() mutable { receive(std::move(message)); });
 }
 
-void ShardHost::post_without_wakeup(std::vector<broker::ShardMessage> messages) {
+void ShardHost::post_without_wakeup(broker::ShardMessage message) {
   loop_.post_without_wakeup(
-      [this, messages = std::move(messages)]() mutable { receive(std::move(messages)); });
+      [this, message = std::move(message)]() mutable { receive(std::move(message)); });
 }
 
-void ShardHost::receive(std::vector<broker::ShardMessage> messages) {
-  for (auto& message : messages) {
-    shard_->on_message(now(), std::move(message));
-    after_shard();
-  }
+void ShardHost::post_all(std::vector<broker::ShardMessage> messages) {
+  loop_.post([this, messages = std::move(messages)]() mutable {
+    for (auto& message : messages) receive(std::move(message));
+  });
+}
+
+void ShardHost::receive(broker::ShardMessage&& message) {
+  shard_->on_message(now(), std::move(message));
+  after_shard();
 }
 
 broker::ConnectionId ShardHost::post_local_request(broker::RequestContext context,
@@ -200,22 +205,18 @@ void ShardHost::run_cold(broker::ColdJob job) {
   Task task = [this, job = std::move(job)] {
     auto done = broker::run_cold(files_, job, read_memory_);
     const Duration delay = charge_cold_job(read_throttle_, job, done, clock_.now());
-    std::vector<broker::ShardMessage> messages;
-    messages.push_back({std::move(done)});
-    post_after(delay, std::move(messages));
+    post_after(delay, {std::move(done)});
   };
   if (is_background) return pool_.post_background(std::move(task));
   pool_.post(std::move(task));
 }
 
 /// Any thread.
-void ShardHost::post_after(Duration delay, std::vector<broker::ShardMessage> messages) {
-  if (delay == Duration(0)) return post(std::move(messages));
-  loop_.post([this, delay, messages = std::move(messages)]() mutable {
-    const auto timer = std::make_shared<boost::asio::steady_timer>(loop_.context(), delay);
-    timer->async_wait([this, timer, messages = std::move(messages)](
-                          const boost::system::error_code& error) mutable {
-      if (!error) receive(std::move(messages));
+void ShardHost::post_after(Duration delay, broker::ShardMessage message) {
+  if (delay == Duration(0)) return post(std::move(message));
+  loop_.post([this, delay, message = std::move(message)]() mutable {
+    node::post_after(loop_, delay, [this, message = std::move(message)]() mutable {
+      receive(std::move(message));
     });
   });
 }
@@ -242,8 +243,7 @@ void ShardHost::check_password(broker::PasswordJob job) {
   pool_.post([this, job = std::move(job)] {
     const MonotonicTime began = clock_.now();
     const Duration cpu_time = cpu_time_of_this_thread();
-    std::vector<broker::ShardMessage> done;
-    done.push_back({broker::check_password(job)});
+    broker::ShardMessage done{broker::check_password(job)};
     const Duration waited = clock_.now() - began - (cpu_time_of_this_thread() - cpu_time);
     constexpr Duration kPauseMax = std::chrono::milliseconds(100);  // one period of a CPU quota
     post_after(std::clamp(waited, Duration(0), kPauseMax), std::move(done));
@@ -255,21 +255,15 @@ void ShardHost::check_bearer_token(broker::BearerTokenJob job) {
       job.listener, std::move(job.access_token),
       [this, token = job.token](const Result<oauth::TokenIdentity>& identity) {
         using Identity = broker::BearerTokenChecked::Identity;
-        std::vector<broker::ShardMessage> done;
-        done.push_back({broker::BearerTokenChecked{
+        post({broker::BearerTokenChecked{
             token, identity ? Result<Identity>(Identity{identity->user, identity->lifetime})
                             : Result<Identity>(fail(identity.error()))}});
-        post(std::move(done));
       });
 }
 
 void ShardHost::check_and_recompress(broker::RecordCheckJob job) {
   const bool is_slow = job.recompression && !job.recompression->target.is_fast();
-  Task task = [this, job = std::move(job)] {
-    std::vector<broker::ShardMessage> done;
-    done.push_back({broker::check_and_recompress(job)});
-    post(std::move(done));
-  };
+  Task task = [this, job = std::move(job)] { post({broker::check_and_recompress(job)}); };
   // Background tasks leave a thread to disk reads and syncs.
   is_slow ? pool_.post_background(std::move(task)) : pool_.post(std::move(task));
 }
@@ -285,9 +279,7 @@ void ShardHost::close_source_connection(broker::SourceConnectionId connection) {
 void ShardHost::send_to_bucket(std::uint64_t token, storage::ObjectRequest request) {
   exits_.bucket->submit(std::move(request),
                         [this, token](Result<storage::ObjectResponse> response) {
-                          std::vector<broker::ShardMessage> done;
-                          done.push_back({broker::ObjectDone{token, std::move(response)}});
-                          post(std::move(done));
+                          post({broker::ObjectDone{token, std::move(response)}});
                         });
 }
 
@@ -306,12 +298,15 @@ void ShardHost::end_turn() {
   for (const auto& id : std::exchange(released_partitions_, {})) exits_.release_partition(id);
   if (!replica_messages_.empty() && exits_.replicate) exits_.replicate(take_all(replica_messages_));
   for (std::size_t to = 0; to < outboxes_.size(); ++to) {
-    if (outboxes_[to].empty()) continue;
-    auto messages = take_all(outboxes_[to]);
+    std::vector<broker::ShardMessage>& outbox = outboxes_[to];
+    if (outbox.empty()) continue;
     if (shards_[to] == this) {
-      receive(std::move(messages));
+      for (auto& message : take_all(outbox)) receive(std::move(message));
+    } else if (outbox.size() == 1) {
+      shards_[to]->post(std::move(outbox.front()));
+      outbox.clear();
     } else {
-      shards_[to]->post(std::move(messages));
+      shards_[to]->post_all(take_all(outbox));
     }
   }
 }

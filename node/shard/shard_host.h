@@ -1,5 +1,6 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
 #include <absl/functional/any_invocable.h>
 
 #include <atomic>
@@ -58,10 +59,10 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void connect(Exits exits, std::vector<ShardHost*> shards);
   /// Begins to tick. On the loop.
   void start();
-  /// Delivers messages to the shard, in order per caller. Any thread.
-  void post(std::vector<broker::ShardMessage> messages);
-  /// The same for messages that may wait for the next message or tick.
-  void post_without_wakeup(std::vector<broker::ShardMessage> messages);
+  /// Delivers a message to the shard, in order per caller. Any thread.
+  void post(broker::ShardMessage message);
+  /// The same for a message that may wait for the next message or tick.
+  void post_without_wakeup(broker::ShardMessage message);
   using OnLocalReply = absl::AnyInvocable<void(broker::Reply) &&>;
   /// Handles a Kafka request from within this node, as if it had a connection of its own. Calls
   /// `done` on the loop. Any thread.
@@ -105,12 +106,13 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   void return_memory() override;
 
   [[nodiscard]] broker::Now now() const { return {clock_.now(), clock_.wall_now()}; }
-  void post_after(Duration delay, std::vector<broker::ShardMessage> messages);
+  void post_after(Duration delay, broker::ShardMessage message);
   void after_shard();
   void end_local_request(broker::ConnectionId connection, broker::Reply reply);
   void end_turn_later();
   void end_turn();
-  void receive(std::vector<broker::ShardMessage> messages);
+  void receive(broker::ShardMessage&& message);
+  void post_all(std::vector<broker::ShardMessage> messages);
   void tick();
   void tick_at(MonotonicTime when);
 
@@ -130,7 +132,7 @@ class ShardHost final : public RequestHandler, private broker::ShardPorts {
   std::map<broker::ConnectionId, OnLocalReply> local_requests_;
   bool is_closed_ = false;
   // Gathered until the shard has returned, or until the end of the turn:
-  std::vector<std::pair<broker::RequestId, broker::Reply>> replies_;
+  absl::InlinedVector<std::pair<broker::RequestId, broker::Reply>, 1> replies_;
   std::vector<std::vector<broker::ShardMessage>> outboxes_;  // by shard
   std::vector<storage::WriteOp> writes_;
   std::vector<TopicPartitionId> released_partitions_;

@@ -443,11 +443,17 @@ void Log::close() {
 // --- The writer ---
 
 std::vector<WriteOp> Log::take_ops() {
+  std::vector<WriteOp> ops;
+  move_ops_to(ops);
+  return ops;
+}
+
+void Log::move_ops_to(std::vector<WriteOp>& ops) {
   if (!writes_.empty() && high_watermark_ != sent_high_watermark_) {
     writes_.add(NoteHighWatermarkOp{ref(), high_watermark_});
     sent_high_watermark_ = high_watermark_;
   }
-  return writes_.take();
+  writes_.move_to(ops);
 }
 
 void Log::on_written(const LogWritten& event) {

@@ -215,6 +215,8 @@ class Log {
 
   [[nodiscard]] bool has_ops() const { return !writes_.empty(); }
   std::vector<WriteOp> take_ops();
+  /// Appends the result of take_ops() to `ops`.
+  void move_ops_to(std::vector<WriteOp>& ops);
   void on_written(const LogWritten& event);
   void on_durable(const LogDurable& event);
   void on_truncated(const LogTruncated& event);

@@ -11,7 +11,7 @@ namespace {
 /// The producers of one kind in all logs, the least recently used first.
 class EvictionQueue {
  public:
-  using Kind = const std::set<IdleProducer>& (ProducerState::*)() const;
+  using Kind = const IdleProducers& (ProducerState::*)() const;
 
   EvictionQueue(std::span<Log* const> logs, Kind kind) : logs_(logs), kind_(kind) {
     for (std::size_t log = 0; log < logs.size(); ++log) {
@@ -34,7 +34,7 @@ class EvictionQueue {
   }
 
  private:
-  [[nodiscard]] const std::set<IdleProducer>& producers_of(std::size_t log) const {
+  [[nodiscard]] const IdleProducers& producers_of(std::size_t log) const {
     return (logs_[log]->producers().*kind_)();
   }
   void add_oldest_of(std::size_t log) {

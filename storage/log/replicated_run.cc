@@ -31,9 +31,9 @@ Status check_order(const kafka::BatchHeader& header, Offset end, LeaderEpoch epo
 
 }  // namespace
 
-Result<std::vector<ReplicatedBatch>> check_replicated_run(ByteView run, Offset log_end,
-                                                          LeaderEpoch last_epoch) {
-  std::vector<ReplicatedBatch> batches;
+Result<ReplicatedBatches> check_replicated_run(ByteView run, Offset log_end,
+                                               LeaderEpoch last_epoch) {
+  ReplicatedBatches batches;
   for (std::size_t position = 0; position < run.size();) {
     const ByteView rest = run.subspan(position);
     ASSIGN_OR_RETURN(const auto header, kafka::parse_batch_header(rest));

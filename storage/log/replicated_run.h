@@ -1,7 +1,8 @@
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
-#include <vector>
 
 #include "base/bytes.h"
 #include "base/ids.h"
@@ -22,10 +23,12 @@ struct ReplicatedBatch {
   std::size_t position;  // in the run
 };
 
+using ReplicatedBatches = absl::InlinedVector<ReplicatedBatch, 2>;
+
 /// Validates a run for a log that ends at `log_end` with a record of `last_epoch` (-1: no record).
 /// Every byte must belong to a batch with a valid header and CRC, and offsets and leader epochs
 /// must not decrease. Errors: those of Log::append_replicated.
-Result<std::vector<ReplicatedBatch>> check_replicated_run(ByteView run, Offset log_end,
-                                                          LeaderEpoch last_epoch);
+Result<ReplicatedBatches> check_replicated_run(ByteView run, Offset log_end,
+                                               LeaderEpoch last_epoch);
 
 }  // namespace millrace::storage

@@ -1,10 +1,13 @@
 #pragma once
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/reused_vector.h"
 #include "storage/segment/log_segment.h"
 #include "storage/write_op.h"
 
@@ -20,7 +23,7 @@ class WriteQueue {
   [[nodiscard]] bool empty() const { return ops_.empty(); }
 
   void add(WriteOp&& op) {
-    if (ops_.empty()) ops_.reserve(2);  // an append, and the high watermark
+    if (ops_.empty()) ops_.reserve(kUsualOps);
     ops_.push_back(std::move(op));
   }
   void replace_file(std::string path, std::string_view text) {
@@ -33,7 +36,10 @@ class WriteQueue {
   void delete_files(std::vector<std::string> paths, Offset log_start) {
     if (!paths.empty()) add(DeleteSegmentsOp{ref_, {}, log_start, std::move(paths)});
   }
-  std::vector<WriteOp> take() { return std::exchange(ops_, {}); }
+  void move_to(std::vector<WriteOp>& ops) {
+    std::ranges::move(ops_, std::back_inserter(ops));
+    clear_keeping(ops_, kUsualOps);
+  }
 
   void begin_generation() { ++ref_.generation; }
   /// Begins a generation, and drops the operations that the writer would drop.
@@ -43,6 +49,8 @@ class WriteQueue {
   }
 
  private:
+  static constexpr std::size_t kUsualOps = 2;  // an append, and the high watermark
+
   LogRef ref_;
   std::vector<WriteOp> ops_;
 };

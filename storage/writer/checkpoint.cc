@@ -142,9 +142,9 @@ Status Checkpoint::sync(const Part& part) {
 
 void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) const {
   for (const auto& part : parts_) {
-    const auto found = logs.find(part.id);
-    if (found == logs.end() || !part.sealed_at) continue;
-    events.push_back(SegmentSaved{found->second.ref, part.files->base_offset, *part.sealed_at});
+    WriterLog* const log = logs.find(part.id);
+    if (log == nullptr || !part.sealed_at) continue;
+    events.push_back(SegmentSaved{log->ref, part.files->base_offset, *part.sealed_at});
   }
   if (!offsets_.recovery_points) return;
   for (const auto& [id, end] : *offsets_.recovery_points) logs.at(id).checkpointed_end = end;
@@ -153,15 +153,15 @@ void Checkpoint::complete(WriterLogs& logs, std::vector<WriterEvent>& events) co
 void Checkpoint::restore(WriterLogs& logs, DeferredFiles& deferred) {
   for (auto& [path, content] : deferred_) deferred.try_emplace(path, std::move(content));
   for (auto& part : parts_) {
-    const auto log = logs.find(part.id);
-    if (log == logs.end()) continue;
-    const auto state = log->second.segments.find(part.files->base_offset);
-    if (state == log->second.segments.end()) continue;
+    WriterLog* const log = logs.find(part.id);
+    if (log == nullptr) continue;
+    const auto state = log->segments.find(part.files->base_offset);
+    if (state == log->segments.end()) continue;
     state->second.unsynced = true;
     if (!state->second.sealed_at) state->second.sealed_at = part.sealed_at;
     auto& sums = state->second.unsaved_sums;
     sums.insert(sums.begin(), part.checksums.begin(), part.checksums.end());
-    log->second.directory_unsynced = true;
+    log->directory_unsynced = true;
   }
 }
 

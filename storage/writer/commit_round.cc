@@ -7,6 +7,12 @@
 
 /// The commit rounds that a DirectoryWriter hands out to other threads.
 namespace millrace::storage {
+namespace {
+
+/// A round with more logs allocates its memory as it goes.
+constexpr std::size_t kExpectedLogsMax = 512;
+
+}  // namespace
 
 struct DirectoryWriter::RoundLog {
   LogRef ref;
@@ -44,13 +50,6 @@ class DirectoryWriter::Round final : public CommitRound {
     return !status && status.error().code == ErrorCode::kNoSpace;
   }
 
-  void reserve(std::size_t log_count) {
-    logs.reserve(log_count);
-    record.ends.reserve(log_count);
-    record.extents.reserve(log_count);
-    record.sums.reserve(log_count);
-  }
-
   std::vector<RoundLog> logs;
   std::vector<std::shared_ptr<File>> sync_files;
   std::vector<std::string> sync_directories;
@@ -72,16 +71,15 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   // Enough for the smallest journal to take a round into each half.
   const std::uint64_t budget = std::min(kJournalRoundBytesMax, journal_.record_bytes_max() / 2);
   auto round = std::make_unique<Round>(files_, directory_, journal_);
+  std::swap(round->record, spare_record_);
   round->began_during_checkpoint = is_checkpoint_running_;
   take_removals(*round, kRemovedLogsPerRoundMax);
   std::uint64_t journal_bytes_used = round->removals > 0 ? journal_bytes(round->record) : 0;
   std::size_t scarce_syncs = 0;
   Admission admission{.shrinking_logs = file_changes_.log_count(),
                       .is_checkpoint_waiting = !changing_.empty() && wants_checkpoint()};
-  std::vector<WriterLog*> taken;
-  const std::size_t expected_logs = std::min<std::size_t>(waiting_.size(), 256);
-  taken.reserve(expected_logs);
-  round->reserve(expected_logs);
+  absl::InlinedVector<WriterLog*, 64> taken;
+  round->logs.reserve(std::min(waiting_.size(), kExpectedLogsMax));
   for (const TopicPartitionId& id : waiting_) {
     WriterLog& log = logs_.at(id);
     if (!admits(log, admission)) continue;
@@ -140,7 +138,7 @@ std::unique_ptr<CommitRound> DirectoryWriter::start_round() {
   }
   for (std::size_t i = 0; i < taken.size(); ++i) {
     WriterLog& log = *taken[i];
-    log.pending = {};
+    log.pending.clear(1);
     log.pending_bytes = 0;
     if (std::exchange(log.flushing, false)) log.has_memory_writes = false;
     log.dirty.clear();
@@ -209,7 +207,7 @@ void DirectoryWriter::take_everything(const TopicPartitionId& id, WriterLog& log
     if (state.unsynced && state.files->log) round.sync_files.push_back(state.files->log);
     std::vector<SumEntry> sums = state.unsaved_sums;
     std::erase_if(sums, [&](const SumEntry& entry) { return is_cut(base, entry); });
-    if (!sums.empty()) round.record.sums.push_back({id, base, std::move(sums)});
+    if (!sums.empty()) round.record.sums.push_back({id, base, {sums.begin(), sums.end()}});
   }
 }
 
@@ -247,9 +245,9 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
   if (!round.began_during_checkpoint) round.snapshots.erase_written(deferred_);
   events_.reserve(events_.size() + round.logs.size());
   for (RoundLog& each : round.logs) {
-    const auto found = logs_.find(each.ref.id);
-    if (found == logs_.end()) continue;
-    WriterLog& log = found->second;
+    WriterLog* const found = logs_.find(each.ref.id);
+    if (found == nullptr) continue;
+    WriterLog& log = *found;
     if (each.restart) {
       file_changes_.add(std::move(*each.restart));
       continue;
@@ -261,6 +259,8 @@ void DirectoryWriter::finish_round(std::unique_ptr<CommitRound> done) {
     if (each.truncation) file_changes_.add(std::move(*each.truncation));
     events_.push_back(LogDurable{each.ref, std::min(each.end, log.written_end), each.log_start});
   }
+  round.record.clear(kExpectedLogsMax);
+  spare_record_ = std::move(round.record);
   file_changes_.allow_retry();
   delete_files();
 }

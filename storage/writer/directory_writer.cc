@@ -47,20 +47,20 @@ void DirectoryWriter::add_log(const OpenLog& log) {
   state.log_start = log.log_start;
   state.checkpointed_end = log.durable_end;
   state.high_watermark = state.stored_high_watermark = log.high_watermark;
-  logs_[log.id] = std::move(state);
+  logs_.add(log.id, std::move(state));
 }
 
 void DirectoryWriter::remove_log(const TopicPartitionId& id) {
   CHECK(quiet());
   has_later_operations_ = true;
   unrecorded_removals_.push_back(id);
-  const auto found = logs_.find(id);
-  if (found == logs_.end()) return;
-  extract_directory(deferred_, found->second.directory);
+  const WriterLog* const log = logs_.find(id);
+  if (log == nullptr) return;
+  extract_directory(deferred_, log->directory);
   waiting_.erase(id);
-  offset_checkpoints_.on_log_removed(id, found->second);
+  offset_checkpoints_.on_log_removed(id, *log);
   file_changes_.on_log_removed(id);
-  logs_.erase(found);
+  logs_.take(id);
 }
 
 std::vector<TopicPartitionId> DirectoryWriter::take_removed_logs() {
@@ -75,17 +75,17 @@ void DirectoryWriter::submit(WriteOp op) {
   if (fenced_) return;
   has_later_operations_ = true;
   const LogRef ref = std::visit([](const auto& each) { return each.log; }, op);
-  const auto found = logs_.find(ref.id);
-  if (found == logs_.end()) {
+  WriterLog* const log = logs_.find(ref.id);
+  if (log == nullptr) {
     const auto changing = changing_.find(ref.id);
     if (changing != changing_.end()) changing->second.later_ops.push_back(std::move(op));
     return;
   }
   // The operation may have been queued behind a write that failed.
-  const bool dropped = ref.generation < found->second.generation_min;
+  const bool dropped = ref.generation < log->generation_min;
   if (dropped && !survives_failure(op)) return;
-  if (!dropped) found->second.ref = ref;
-  std::visit([&](auto& each) { execute(found->second, each); }, op);
+  if (!dropped) log->ref = ref;
+  std::visit([&](auto& each) { execute(*log, each); }, op);
 }
 
 void DirectoryWriter::execute(WriterLog& log, CreateSegmentOp& op) {

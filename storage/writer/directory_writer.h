@@ -1,11 +1,12 @@
 #pragma once
 
+#include <absl/container/btree_set.h>
+
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -196,10 +197,11 @@ class DirectoryWriter {
   const std::string directory_;
   Journal journal_;
   WriterLogs logs_;
-  std::set<TopicPartitionId> waiting_;                // logs that want a round
+  absl::btree_set<TopicPartitionId> waiting_;         // logs that want a round
   std::map<TopicPartitionId, ChangingLog> changing_;  // these are not in logs_
   std::deque<TopicPartitionId> unrecorded_removals_;
   std::vector<TopicPartitionId> recorded_removals_;
+  JournalRecord spare_record_;  // empty; the next round reuses its memory
   DeferredFiles deferred_;
   OffsetCheckpoints offset_checkpoints_;
   PendingFileChanges file_changes_;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/reused_vector.h"
 #include "storage/read_ahead.h"
 #include "storage/whole_file.h"
 #include "storage/writer/journal_codec.h"
@@ -224,6 +225,16 @@ Result<Journal> Journal::create(FileSystem& files, const std::string& directory,
 
 bool Journal::has_room(std::uint64_t bytes) const {
   return position_ + bytes <= half_bytes_ || (other_free_ && bytes <= half_bytes_);
+}
+
+void JournalRecord::clear(std::size_t kept_max) {
+  clear_keeping(extents, kept_max);
+  clear_keeping(sums, kept_max);
+  clear_keeping(ends, kept_max);
+  clear_keeping(cuts, 0);
+  clear_keeping(starts, 0);
+  clear_keeping(restarts, 0);
+  clear_keeping(compactions, 0);
 }
 
 Status Journal::append(const JournalRecord& record) {

@@ -35,7 +35,7 @@ struct JournalExtent {
 struct JournalSums {
   TopicPartitionId id;
   Offset segment_base;
-  std::vector<SumEntry> entries;
+  SumEntries entries;
   friend bool operator==(const JournalSums&, const JournalSums&) = default;
 };
 
@@ -101,6 +101,8 @@ struct JournalRecord {
     return restarts.empty() && compactions.empty() && cuts.empty() && starts.empty() &&
            extents.empty() && sums.empty() && ends.empty();
   }
+  /// Keeps the memory for up to `kept_max` items of each kind that every append has.
+  void clear(std::size_t kept_max);
   friend bool operator==(const JournalRecord&, const JournalRecord&) = default;
 };
 

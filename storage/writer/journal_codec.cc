@@ -226,21 +226,22 @@ std::uint64_t journal_bytes(const JournalRecord& record) {
 BytesChain encode_journal_record(const JournalRecord& record, std::uint64_t filling,
                                  std::uint64_t sequence) {
   const std::uint64_t meta_bytes = meta_bytes_of(record);
-  std::vector<std::uint8_t> head(kJournalHeaderBytes + meta_bytes);
-  MetaWriter meta(MutableByteView(head).subspan(kJournalHeaderBytes));
-  encode_meta(record, meta);
-  CHECK(meta.is_full());
-  store_be(head.data() + kMagicAt, kMagic);
-  store_be(head.data() + kFillingAt, filling);
-  store_be(head.data() + kSequenceAt, sequence);
-  store_be(head.data() + kMetaBytesAt, meta_bytes);
-  store_be(head.data() + kDataBytesAt, data_bytes_of(record));
-  std::uint32_t crc = crc32c(ByteView(head).subspan(kFillingAt));
-  for (const auto& extent : record.extents) {
-    for (const auto& piece : extent.bytes.pieces()) crc = crc32c(piece.view(), crc);
-  }
-  store_be(head.data() + kCrcAt, crc);
-  BytesChain chain(SharedBytes::own(std::move(head)));
+  BytesChain chain(SharedBytes::make(kJournalHeaderBytes + meta_bytes, [&](MutableByteView head) {
+    std::ranges::fill(head.first(kJournalHeaderBytes), 0);
+    MetaWriter meta(head.subspan(kJournalHeaderBytes));
+    encode_meta(record, meta);
+    CHECK(meta.is_full());
+    store_be(head.data() + kMagicAt, kMagic);
+    store_be(head.data() + kFillingAt, filling);
+    store_be(head.data() + kSequenceAt, sequence);
+    store_be(head.data() + kMetaBytesAt, meta_bytes);
+    store_be(head.data() + kDataBytesAt, data_bytes_of(record));
+    std::uint32_t crc = crc32c(head.subspan(kFillingAt));
+    for (const auto& extent : record.extents) {
+      for (const auto& piece : extent.bytes.pieces()) crc = crc32c(piece.view(), crc);
+    }
+    store_be(head.data() + kCrcAt, crc);
+  }));
   for (const auto& extent : record.extents) {
     for (const auto& piece : extent.bytes.pieces()) chain.append(piece);
   }

@@ -27,6 +27,7 @@ std::vector<WriteOp> merge_appends(std::vector<WriteOp> ops) {
   std::vector<WriteOp> merged;
   merged.reserve(ops.size());  // so the pointers below stay valid
   absl::flat_hash_map<TopicPartitionId, AppendOp*> last_append_by_log;  // never iterated
+  last_append_by_log.reserve(ops.size());
   for (WriteOp& op : ops) {
     if (std::holds_alternative<NoteHighWatermarkOp>(op)) {
       merged.push_back(std::move(op));

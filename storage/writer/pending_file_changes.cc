@@ -51,7 +51,7 @@ std::unique_ptr<FileChangeBatch> PendingFileChanges::start_batch() {
   OffsetFiles offsets = checkpoints_.lowered();
   std::vector<FileChangeBatch::Part> parts;
   for (auto& [id, changes] : std::exchange(changes_, {})) {
-    WriterLog log = std::move(logs_.extract(id).mapped());
+    WriterLog log = logs_.take(id);
     DeferredFiles deferred = extract_directory(deferred_, log.directory);
     parts.push_back({id, std::move(log), std::move(deferred), std::move(changes)});
   }
@@ -72,7 +72,7 @@ void PendingFileChanges::lower_offsets(WriterLog& log, const LogFileChanges& cha
 
 Status PendingFileChanges::finish_batch(FileChangeBatch& batch, std::vector<WriterEvent>& events) {
   for (FileChangeBatch::Part& part : batch.parts()) {
-    logs_.emplace(part.id, std::move(part.log));
+    logs_.add(part.id, std::move(part.log));
     deferred_.merge(part.deferred);
     if (!part.changes.empty()) changes_.emplace(part.id, std::move(part.changes));
     std::ranges::move(part.events, std::back_inserter(events));

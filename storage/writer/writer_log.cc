@@ -26,8 +26,10 @@ void WriterLog::queue_truncation(TruncateOp op) {
     if (extent.segment_base == op.segment->base_offset) extent.cut(op.size, op.end_offset);
   }
   for (auto& sums : pending.sums) {
-    std::erase_if(sums.entries,
-                  [&](const SumEntry& entry) { return above(sums.segment_base, entry.position); });
+    const auto truncated = std::ranges::remove_if(sums.entries, [&](const SumEntry& entry) {
+      return above(sums.segment_base, entry.position);
+    });
+    sums.entries.erase(truncated.begin(), truncated.end());
   }
   written_end = op.end_offset;
   durable_end = std::min(durable_end, op.end_offset);
@@ -55,6 +57,20 @@ void WriterLog::queue_restart(RestartOp op, std::uint64_t restarts_on_disk) {
   pending.restarts.push_back(record);
   restarting = true;
   restart = PendingRestart{std::move(op), record};
+}
+
+void WriterLogs::add(const TopicPartitionId& id, WriterLog log) {
+  by_id_[id] = &logs_.insert_or_assign(id, std::move(log)).first->second;
+}
+
+WriterLog WriterLogs::take(const TopicPartitionId& id) {
+  CHECK(by_id_.erase(id) == 1);
+  return std::move(logs_.extract(id).mapped());
+}
+
+WriterLog* WriterLogs::find(const TopicPartitionId& id) {
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
 }
 
 DeferredFiles extract_directory(DeferredFiles& files, const std::string& directory) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -68,7 +70,32 @@ struct WriterLog {
   void queue_restart(RestartOp op, std::uint64_t restarts_on_disk);
 };
 
-using WriterLogs = std::map<TopicPartitionId, WriterLog>;
+/// The logs of a DirectoryWriter, in the order of their ids. Every append looks one up, which in a
+/// tree of thousands would miss the cache a dozen times.
+class WriterLogs {
+ public:
+  WriterLogs() = default;
+  WriterLogs(const WriterLogs&) = delete;
+  WriterLogs& operator=(const WriterLogs&) = delete;
+
+  /// Replaces a log with the same id.
+  void add(const TopicPartitionId& id, WriterLog log);
+  /// Requires: the log exists.
+  WriterLog take(const TopicPartitionId& id);
+  /// Returns null for an unknown id.
+  [[nodiscard]] WriterLog* find(const TopicPartitionId& id);
+  /// Requires: the log exists.
+  [[nodiscard]] WriterLog& at(const TopicPartitionId& id) { return *by_id_.at(id); }
+  [[nodiscard]] const WriterLog& at(const TopicPartitionId& id) const { return *by_id_.at(id); }
+
+  [[nodiscard]] auto begin() { return logs_.begin(); }
+  [[nodiscard]] auto end() { return logs_.end(); }
+
+ private:
+  std::map<TopicPartitionId, WriterLog> logs_;
+  absl::flat_hash_map<TopicPartitionId, WriterLog*> by_id_;  // never iterated
+};
+
 struct DeferredFile {
   std::vector<std::uint8_t> content;
   bool is_index_tail = false;     // see join_index_file()

@@ -27,13 +27,13 @@ SharedBytes assign(ValidatedBatch& batch, Offset base_offset, LeaderEpoch epoch,
     header.attributes = static_cast<std::int16_t>(header.attributes | kAppendTimeBit);
     header.max_timestamp = *append_time;
   }
-  std::vector<std::uint8_t> bytes(kBatchHeaderBytes);
-  write_batch_header(header, bytes);
-  if (!std::ranges::equal(covered(bytes), covered(batch.bytes.view()))) {
-    header.crc = crc32c(batch.bytes.view().subspan(kBatchHeaderBytes), crc32c(covered(bytes)));
+  return SharedBytes::make(kBatchHeaderBytes, [&](MutableByteView bytes) {
     write_batch_header(header, bytes);
-  }
-  return SharedBytes::own(std::move(bytes));
+    if (!std::ranges::equal(covered(bytes), covered(batch.bytes.view()))) {
+      header.crc = crc32c(batch.bytes.view().subspan(kBatchHeaderBytes), crc32c(covered(bytes)));
+      write_batch_header(header, bytes);
+    }
+  });
 }
 
 }  // namespace millrace::kafka

@@ -97,6 +97,26 @@ TEST_CASE("a slice keeps its block alive, and a chain compares by content") {
   REQUIRE(cut.pieces().size() == 2);
 }
 
+TEST_CASE("a chain of any length keeps its pieces when it is moved, copied or appended") {
+  const std::string text = std::string("abcde").substr(0, GENERATE(0U, 1U, 2U, 3U, 5U));
+  const auto text_of = [](const BytesChain& chain) {
+    std::string pieces;
+    for (const SharedBytes& piece : chain.pieces()) pieces += as_text(piece.view());
+    REQUIRE(chain.size() == pieces.size());
+    REQUIRE(chain.pieces().size() == pieces.size());
+    return pieces;
+  };
+  std::array<BytesChain, 3> chains;
+  for (const char& letter : text) chains[0].append(SharedBytes::copy_of(as_bytes({&letter, 1})));
+  chains[1] = chains[0];
+  chains[2] = BytesChain(std::move(chains[1]));
+  chains[2].append(chains[0]);
+  chains[2].append(std::move(chains[0]));
+  REQUIRE(text_of(chains[2]) == text + text + text);
+  REQUIRE(text_of(chains[0]).empty());
+  REQUIRE(text_of(chains[1]).empty());
+}
+
 Result<int> half(int value) {
   if (value % 2 != 0) return fail(ErrorCode::kInvalidArgument, "odd");
   return value / 2;

@@ -69,6 +69,25 @@ TEST_CASE("small batches need disk bandwidth for the journal") {
           2.3);
 }
 
+TEST_CASE("batches of one record need cores") {
+  auto prices = load_prices({}).value();
+  const Workload load{.bytes_per_second = 20e6,
+                      .peak_bytes_per_second = 20e6,
+                      .retained_bytes = 1e12,
+                      .consumer_groups = 2,
+                      .batch_bytes = 500};
+  const auto plan = plan_capacity(load, {"m7g.large", 1}, prices);
+  REQUIRE((!plan.fits() && plan.binding().name == "cpu"));
+  REQUIRE(plan.binding().formula == "2 x 3 / 0.225");           // 5 x (2,000 x 20 us + 5 ms)
+  REQUIRE(std::lround(plan.binding().zone_down / 1e5) == 222);  // 6 / (6 x 0.045)
+  REQUIRE(plan_capacity(load, {.nodes_per_az = 1}, prices).instance == "m7g.xlarge");
+  Workload spread = load;
+  spread.partitions = 3000;
+  REQUIRE(plan_capacity(spread, {"m7g.large", 1}, prices).binding().formula == "2 x 3 / 0.425");
+  prices.instances.at("m7g.large").vcpus.reset();
+  REQUIRE(plan_capacity(load, {"m7g.large", 1}, prices).fits());
+}
+
 TEST_CASE("a plan buys IOPS for checkpoints, up to those of the instance") {
   auto prices = load_prices({}).value();
   const Workload load{.bytes_per_second = 50e6,

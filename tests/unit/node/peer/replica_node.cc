@@ -27,6 +27,7 @@ ReplicaNode::ReplicaNode(std::int32_t id, const TestNode::Wish& wish)
                     }
                     add(id, frame.size() <= kTextBytesTold ? std::string(as_text(frame.view()))
                                                            : std::to_string(frame.size()));
+                    streams_->read(id);
                   },
               .written = [this](ReplicaStreamId id) { send_next(id); },
               .lost =

@@ -118,23 +118,21 @@ class Host {
   std::vector<ReplicationHost::Shard> make_shards() {
     std::vector<ReplicationHost::Shard> shards;
     for (std::size_t i = 0; i < kShards; ++i) {
-      shards.push_back({&loops_[i], [this, i](std::vector<broker::ShardMessage> messages) {
-                          loops_[i].post([this, i, messages = std::move(messages)]() mutable {
-                            hear(i, std::move(messages));
+      shards.push_back({&loops_[i], [this, i](broker::ShardMessage message) {
+                          loops_[i].post([this, i, message = std::move(message)]() mutable {
+                            hear(i, std::move(message));
                           });
                         }});
     }
     return shards;
   }
-  void hear(std::size_t shard, std::vector<broker::ShardMessage> messages) {
+  void hear(std::size_t shard, broker::ShardMessage message) {
     const MutexLock lock(mutex_);
-    for (auto& each : messages) {
-      const auto* some = broker::body_if<broker::ReplicaMessages>(each);
-      if (some == nullptr || !on_message) {
-        heard[shard].push_back(std::move(each));
-      } else {
-        for (const auto& message : some->messages) on_message(shard, message);
-      }
+    const auto* some = broker::body_if<broker::ReplicaMessages>(message);
+    if (some == nullptr || !on_message) {
+      heard[shard].push_back(std::move(message));
+    } else {
+      for (const auto& each : some->messages) on_message(shard, each);
     }
     changed_.notify_all();
   }
@@ -214,6 +212,44 @@ TEST_CASE("each shard sees a stream connect, the messages for its partitions, an
   });
   a.send(0, {{NodeId(2), data_of(1, 1)}});
   while (a.host.counters().messages_dropped == 0) std::this_thread::yield();
+}
+
+TEST_CASE("a deferred read ends without a write, on the follower and on the leader") {
+  Host leader(1);
+  Host follower(2);
+  introduce({&leader, &follower});
+  leader.wait_for_streams();
+  follower.wait_for_streams();
+  const auto shard = broker::shard_of(partition(0), kShards).value();
+  std::int64_t end = 0;
+  const auto append = [&] {
+    leader.send(shard, {{NodeId(2), data_of(0, end++, SharedBytes::copy_of(as_bytes("x")))}});
+    follower.wait_until("the record is there",
+                        [&] { return std::ssize(follower.data(shard)) == end; });
+  };
+  const auto acknowledge = [&](std::uint64_t bytes) {
+    std::size_t before = 0;
+    leader.wait_until("its messages are counted",
+                      [&] { return (before = leader.heard[shard].size()) > 0; });
+    follower.send(
+        shard,
+        {{NodeId(1),
+          broker::ReplicaAck{.id = partition(0), .acked_end = Offset(end), .taken_bytes = bytes}}});
+    leader.wait_until("the ack is there", [&] { return leader.heard[shard].size() > before; });
+  };
+  const auto deferred_reads = [](const Host& node) { return node.host.counters().deferred_reads; };
+  // The new metadata delays the first deferral.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (deferred_reads(leader) == 0 || deferred_reads(follower) == 0) {
+    if (std::chrono::steady_clock::now() > deadline) FAIL("no read was deferred");
+    append();
+    acknowledge(1);
+  }
+  acknowledge(0);
+  const std::uint64_t before = deferred_reads(follower);
+  append();
+  REQUIRE(deferred_reads(follower) == before + 1);
+  append();
 }
 
 TEST_CASE("records are compressed from millrace.version 5 on, and arrive in order") {

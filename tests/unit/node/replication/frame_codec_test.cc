@@ -1,5 +1,7 @@
 #include "node/replication/frame_codec.h"
 
+#include <malloc.h>
+
 #include "tests/support/catch.h"
 #include "tests/unit/node/replication/random_replica_frame.h"
 
@@ -105,6 +107,21 @@ TEST_CASE("the header of the fullest frame is within its limit") {
       {broker::DataClass::kCatchUp, std::vector<broker::ReplicaMessage>(kPartsPerFrameMax, data)}));
   REQUIRE(bytes.size() < kFrameHeaderBytesMax + kPrefixBytes);
   REQUIRE_OK(decode_replica_frame(bytes));
+}
+
+TEST_CASE("a thread keeps little memory of the headers that it has encoded and decoded") {
+  const ReplicaFrame frame{broker::DataClass::kInSync,
+                           {broker::GroupProgress{.id = {TopicId(Uuid({1})), PartitionIndex(0)},
+                                                  .leader_epoch = LeaderEpoch(0),
+                                                  .group = std::string(30'000, 'g'),
+                                                  .committed = Offset(0)}}};
+  const std::size_t before = mallinfo2().uordblks;
+  std::size_t most = before;
+  for (int i = 0; i < 1'000; ++i) {
+    REQUIRE(decode_replica_frame(SharedBytes::own(encode(frame).flatten())).value() == frame);
+    most = std::max(most, mallinfo2().uordblks);
+  }
+  REQUIRE(most - before < 1 << 20);
 }
 
 }  // namespace millrace::node

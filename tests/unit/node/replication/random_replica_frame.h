@@ -118,6 +118,7 @@ inline ReplicaFrame random_replica_frame(Random& random) {
   for (auto count = random.below(6); count > 0; --count) {
     frame.messages.push_back(random_replica_message(random));
   }
+  frame.is_lone = frame.messages.size() == 1;
   return frame;
 }
 

@@ -48,8 +48,8 @@ TEST_CASE("log: an append assigns offsets and copies nothing but the header") {
   REQUIRE(header.base_offset == Offset(3));
   REQUIRE(header.leader_epoch == LeaderEpoch(7));
   REQUIRE(header.crc == batch.header.crc);
-  REQUIRE(appends[1].sums == std::vector<SumEntry>{{static_cast<std::uint32_t>(batch.bytes.size()),
-                                                    sum_of(LogDriver::id(), pieces[0].view())}});
+  REQUIRE(appends[1].sums == SumEntries{{static_cast<std::uint32_t>(batch.bytes.size()),
+                                         sum_of(LogDriver::id(), pieces[0].view())}});
 }
 
 TEST_CASE("log: log append time stamps the batch and its CRC") {

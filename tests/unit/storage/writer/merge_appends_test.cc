@@ -56,7 +56,7 @@ TEST_CASE("a merged append has the checksums of all parts, and the end and epoch
   REQUIRE(ops.size() == 1);
   const auto& merged = std::get<AppendOp>(ops[0]);
   REQUIRE(merged.position == 100);
-  REQUIRE(merged.sums == std::vector<SumEntry>{{100, 1}, {102, 1}});
+  REQUIRE(merged.sums == SumEntries{{100, 1}, {102, 1}});
   REQUIRE(merged.end_offset == Offset(2));
   REQUIRE(merged.epoch == LeaderEpoch(4));
 }
