@@ -58,6 +58,11 @@ inline constexpr std::size_t kPendingRequestsMax = 200'000;
 inline constexpr std::size_t kFetchSessionsMax = 1'000;
 /// Partitions in all fetch sessions of one shard.
 inline constexpr std::size_t kFetchSessionPartitionsMax = 200'000;
+/// How many more partitions a Fetch request or session may have than the whole cluster, as after
+/// the deletion of a large topic. A larger request loses its connection, after a delay that keeps
+/// its client from repeating it at once.
+inline constexpr std::size_t kUnknownFetchPartitionsMax = 20'000;
+inline constexpr std::chrono::seconds kOversizedFetchDelay{1};
 /// A fetch session that was not used for this long may be evicted for a new one.
 inline constexpr std::chrono::minutes kFetchSessionIdle{2};
 /// The longest time that a Fetch request waits for data, even if its fetch.max.wait.ms is larger.

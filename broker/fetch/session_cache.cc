@@ -26,14 +26,22 @@ bool SessionCache::try_keep_for(FetchSession& session, ConnectionId connection, 
          try_add(entry_of(session), by_connection_, connection.value(), now);
 }
 
+bool SessionCache::is_full(const Pool& pool, std::size_t added_partitions) const {
+  return pool.entries.size() >= sessions_max_ ||
+         pool.partition_count + added_partitions > partitions_max_;
+}
+
+bool SessionCache::has_idle_session(const Pool& pool, MonotonicTime now) {
+  return !pool.by_last_use.empty() &&
+         pool.by_last_use.front()->last_used <= now - kFetchSessionIdle;
+}
+
 bool SessionCache::try_add(Entry& entry, Pool& pool, std::uint64_t key, MonotonicTime now) {
   const std::size_t partitions = entry.session.size();
   if (partitions > partitions_max_) return false;
-  while (pool.entries.size() >= sessions_max_ ||
-         pool.partition_count + partitions > partitions_max_) {
-    Entry& oldest = *pool.by_last_use.front();
-    if (oldest.last_used > now - kFetchSessionIdle) return false;
-    close(oldest);
+  while (is_full(pool, partitions)) {
+    if (!has_idle_session(pool, now)) return false;
+    close(*pool.by_last_use.front());
     ++pool.evictions;
   }
   pool.entries.emplace(key, &entry);

@@ -36,6 +36,10 @@ class SessionCache {
 
   /// Returns an empty session, which is not kept yet. `token` is a new one for its watches.
   FetchSession& create(std::uint64_t token, std::uint64_t request);
+  /// Whether try_keep() would fail for a session of this size without evicting any other.
+  [[nodiscard]] bool is_full(std::size_t partitions, MonotonicTime now) const {
+    return is_full(by_id_, partitions) && !has_idle_session(by_id_, now);
+  }
   /// Keeps the session, and returns its id. Returns 0 if there is no room, even without the
   /// sessions that were not used for kFetchSessionIdle.
   std::int32_t try_keep(FetchSession& session, bool uses_topic_ids, MonotonicTime now);
@@ -94,6 +98,8 @@ class SessionCache {
 
   Entry& entry_of(const FetchSession& session) { return entries_.at(session.token()); }
   static Entry* find(const Pool& pool, std::uint64_t key);
+  [[nodiscard]] bool is_full(const Pool& pool, std::size_t added_partitions) const;
+  static bool has_idle_session(const Pool& pool, MonotonicTime now);
   bool try_add(Entry& entry, Pool& pool, std::uint64_t key, MonotonicTime now);
   static void use(Entry& entry, std::uint64_t request, MonotonicTime now);
   void close(Entry& entry);

@@ -1,5 +1,6 @@
 #include "broker/handler_support/fetch_scope.h"
 
+#include "broker/limits.h"
 #include "broker/requests/error_map.h"
 
 namespace millrace::broker {
@@ -31,7 +32,9 @@ FetchScope open_session(HandlerContext& context, const Call& call, Token token,
   SessionCache& cache = context.fetch_sessions();
   const MonotonicTime now = context.now().mono;
   if (request.session_id != 0) cache.close(request.session_id);
-  const bool wants_id = request.session_epoch == kInitialEpoch;
+  // Abandoned sessions may fill the cache. The client then gets a session for its connection.
+  const bool wants_id =
+      request.session_epoch == kInitialEpoch && !cache.is_full(partition_count_of(request), now);
   FetchSession* const resumed =
       may_wait && !wants_id ? cache.resume_for(call.id.connection, token, now) : nullptr;
   FetchSession& session =
@@ -63,7 +66,9 @@ FetchScope continue_session(HandlerContext& context, const Call& call, Token tok
     for (const PartitionIndex partition : topic.partitions) session.remove(key, partition);
   }
   put_partitions(session, request);
-  if (cache.try_resize(session)) return {.session_id = request.session_id, .session = &session};
+  if (session.size() <= fetch_partitions_max(context.metadata()) && cache.try_resize(session))
+    return {.session_id = request.session_id, .session = &session};
+  cache.close(request.session_id);
   cache.release(session);
   return {.error = KafkaError::kFetchSessionIdNotFound};  // the client starts from scratch
 }
@@ -89,6 +94,16 @@ const controller::Topic* find_topic(HandlerContext& context, const Access& acces
 }
 
 }  // namespace
+
+std::size_t partition_count_of(const FetchRequest& request) {
+  std::size_t count = 0;
+  for (const auto& topic : request.topics) count += topic.partitions.size();
+  return count;
+}
+
+std::size_t fetch_partitions_max(const MetadataView& metadata) {
+  return metadata.image().partition_count() + kUnknownFetchPartitionsMax;
+}
 
 FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call, Token token,
                                const FetchRequest& request, bool may_wait) {

@@ -14,6 +14,10 @@ struct FetchScope {
   FetchSession* session = nullptr;
 };
 
+[[nodiscard]] std::size_t partition_count_of(const kafka::FetchRequest& request);
+/// The most partitions that a request or a session may have; see kUnknownFetchPartitionsMax.
+[[nodiscard]] std::size_t fetch_partitions_max(const MetadataView& metadata);
+
 /// Opens, continues or closes the session of the request whose token is `token`. A request without
 /// a session id gets its connection's session only if it `may_wait`.
 FetchScope resolve_fetch_scope(HandlerContext& context, const Call& call, Token token,

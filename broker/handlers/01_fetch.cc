@@ -1,5 +1,7 @@
 #include "broker/handlers/01_fetch.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <set>
 
@@ -56,6 +58,25 @@ class DelayedFetchResponse final : public PendingRequest {
  private:
   Result<BytesChain> frame_;
   const bool closes_connection_;
+};
+
+/// A request with too many partitions, which waits for the end of its connection.
+class OversizedFetch final : public PendingRequest {
+ public:
+  OversizedFetch(Call call, std::size_t partitions)
+      : PendingRequest(std::move(call)), partitions_(partitions) {}
+
+  bool on_deadline(HandlerContext& context) override {
+    context.close(
+        call_,
+        fmt::format("a Fetch request names {} partitions, over {} more than the cluster has; "
+                    "the client has to fetch only partitions that exist",
+                    partitions_, kUnknownFetchPartitionsMax));
+    return true;
+  }
+
+ private:
+  const std::size_t partitions_;
 };
 
 /// A replica of Kafka's own protocol: ours replicate between nodes, on another port.
@@ -403,6 +424,12 @@ void serve_fetch(HandlerContext& context, FetchCall&& fetch) {
 }  // namespace
 
 void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
+  if (const std::size_t partitions = partition_count_of(request);
+      partitions > fetch_partitions_max(context.metadata())) {
+    return context.pending().add(context.pending().next_token(),
+                                 std::make_unique<OversizedFetch>(std::move(call), partitions),
+                                 context.now().mono + kOversizedFetchDelay);
+  }
   const Duration wait = std::clamp<Duration>(std::chrono::milliseconds(request.max_wait_ms),
                                              Duration(0), kFetchWaitMax);
   serve_within_quota(context, {std::move(call), std::move(request), context.now().mono + wait},

@@ -14,18 +14,20 @@ from typing import NamedTuple
 import harness
 from harness.raw_client import RawClient, produce_request, record_batch
 
-# kFetchSessionsMax and kFetchSessionPartitionsMax of broker/limits.h.
+# kFetchSessionsMax, kFetchSessionPartitionsMax and kUnknownFetchPartitionsMax of broker/limits.h.
 SESSIONS_MAX = 1_000
 SESSION_PARTITIONS_MAX = 200_000
+UNKNOWN_PARTITIONS_MAX = 20_000
 # All clients share one shard, whose memory is enough for SESSION_PARTITIONS_MAX.
 SETTINGS = {"millrace.loops": "1", "millrace.memory.bytes": str(4 << 30)}
 
 TOPIC = "orders"
 PARTITIONS = 10
-MANY_PARTITIONS = 100_000
+MANY_PARTITIONS = PARTITIONS + UNKNOWN_PARTITIONS_MAX
 NO_SESSION_EPOCH = -1
 NEW_SESSION_EPOCH = 0
 UNKNOWN_TOPIC_OR_PARTITION = 3
+FETCH_SESSION_ID_NOT_FOUND = 70
 # Longer than the timeout of a RawClient: a change that the session misses fails the test.
 LONG_WAIT_MS = 300_000
 
@@ -113,10 +115,13 @@ class FetchSessionsTest(unittest.TestCase):
         [offset] = self.producer.produce(produce_request(TOPIC, [partition], record_batch()))
         self.assertEqual(harness.wait_until(self.consumer.poll, "the record"), [(partition, offset)])
 
+    def state(self) -> str:
+        with urllib.request.urlopen(f"http://{self.node.http}/debug/state", timeout=harness.READY_SECONDS) as response:
+            return response.read().decode()
+
     def check_cache(self) -> tuple[int, int]:
         """Returns the numbers of the sessions that have an id, and of their partitions."""
-        with urllib.request.urlopen(f"http://{self.node.http}/debug/state", timeout=harness.READY_SECONDS) as response:
-            [counts] = re.findall(r"(\d+) fetch sessions of (\d+) partitions", response.read().decode())
+        [counts] = re.findall(r"(\d+) fetch sessions of (\d+) partitions", self.state())
         sessions, partitions = map(int, counts)
         self.assertLessEqual(sessions, SESSIONS_MAX)
         self.assertLessEqual(partitions, SESSION_PARTITIONS_MAX)
@@ -147,23 +152,27 @@ class FetchSessionsTest(unittest.TestCase):
             self.check_cache()
         self.assertEqual(self.check_cache(), (SESSIONS_MAX, SESSIONS_MAX * PARTITIONS))
         self.pass_record()
+        with RawClient(self.node.address) as late:
+            late.sendall(fetch_request(from_start(PARTITIONS), NEW_SESSION_EPOCH))
+            self.assertEqual(fetch_response(late).session_id, 0)
+            self.assertIn(" 1 sessions of connections", self.state())
 
-    def test_many_partitions_in_sessions(self) -> None:
+    def test_a_session_ends_when_it_grows_beyond_the_limit(self) -> None:
         client = self.enterContext(RawClient(self.node.address))
-        request = fetch_request(from_start(MANY_PARTITIONS), NEW_SESSION_EPOCH)
-        session_id = self.fetch_many_partitions(client, request)
-        self.assertNotEqual(session_id, 0)
+        session_id = self.fetch_many_partitions(client, fetch_request(from_start(MANY_PARTITIONS), NEW_SESSION_EPOCH))
         self.assertEqual(self.fetch_many_partitions(client, fetch_request([], 1, session_id)), session_id)
-        self.assertEqual(self.fetch_many_partitions(client, request), 0, "a second such session exceeds the limit")
         self.assertEqual(self.check_cache(), (2, PARTITIONS + MANY_PARTITIONS))
+        client.sendall(fetch_request([(MANY_PARTITIONS, 0)], 2, session_id))
+        self.assertEqual(fetch_response(client).error, FETCH_SESSION_ID_NOT_FOUND)
+        self.assertEqual(self.check_cache(), (1, PARTITIONS))
         self.pass_record()
 
-    def test_many_partitions_without_a_session(self) -> None:
-        request = fetch_request(from_start(MANY_PARTITIONS), NO_SESSION_EPOCH)
-        # The node has room to remember the partitions of two of these connections.
-        clients = [self.enterContext(RawClient(self.node.address)) for _ in range(3)]
-        for client in [*clients, clients[0]]:
-            self.assertEqual(self.fetch_many_partitions(client, request), 0)
+    def test_a_request_beyond_the_limit_loses_its_connection(self) -> None:
+        for partitions, epoch in (MANY_PARTITIONS + 1, NO_SESSION_EPOCH), (100_000, NEW_SESSION_EPOCH):
+            with RawClient(self.node.address) as client:
+                client.sendall(fetch_request(from_start(partitions), epoch))
+                self.pass_record()
+                self.assertEqual(client.recv(1), b"")
         self.assertEqual(self.check_cache(), (1, PARTITIONS))
         self.pass_record()
 
