@@ -88,6 +88,10 @@ inline constexpr std::size_t kExpansionRatioOnLoopMax = 20;
 /// codec. The I/O pool rewrites the others.
 inline constexpr std::size_t kRecompressedOnLoopBytesMax = 128 << 10;
 
+/// How long a consumer may take to apply a leader hint that came without an error, and how long its
+/// empty responses are delayed meanwhile, so that it does not spin.
+inline constexpr std::chrono::seconds kLeaderHintTime{5};
+inline constexpr std::chrono::milliseconds kLeaderHintFetchDelay{20};
 /// For this long after a consumer's fetch, a follower gets each new high watermark at once.
 inline constexpr std::chrono::seconds kFollowerConsumerTime{60};
 /// A fetch session reads even its idle partitions this often, so that followers know of the

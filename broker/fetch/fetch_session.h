@@ -61,6 +61,10 @@ struct FetchSlot {
   Offset last_stable_offset = kNoOffset;
   Offset log_start = kNoOffset;
 
+  // See respond_to_old_epoch().
+  LeaderEpoch hinted_for = kNoLeaderEpoch;  // the client's epoch
+  MonotonicTime hinted_at;
+
  private:
   friend class FetchSession;
 

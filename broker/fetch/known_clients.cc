@@ -67,6 +67,10 @@ bool hangs_after_broker_removal(std::string_view name, std::string_view version)
          parse_client_release(version) >= kFirstThatRemovesBrokers;
 }
 
+bool can_miss_promoted_follower(std::string_view name) {
+  return is_librdkafka(name);
+}
+
 bool aborts_on_unmatched_subscription(std::string_view name, std::string_view version) {
   const ClientRelease release = parse_client_release(version);
   return is_librdkafka(name) && release >= ClientRelease{2, 5, 0} &&

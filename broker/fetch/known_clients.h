@@ -13,6 +13,10 @@ namespace millrace::broker {
 /// from 2.10 on. A binding that does not report the library's version counts as recent.
 [[nodiscard]] bool hangs_after_broker_removal(std::string_view name, std::string_view version);
 
+/// Whether the client can stay with the wrong node for good when the follower that it reads from
+/// becomes the leader: librdkafka can (docs/decisions/0061-a-follower-becomes-the-leader.md).
+[[nodiscard]] bool can_miss_promoted_follower(std::string_view name);
+
 /// Whether the client aborts its application if a subscription matches none of its metrics, as
 /// librdkafka does from 2.5.0 to 2.5.2.
 [[nodiscard]] bool aborts_on_unmatched_subscription(std::string_view name,

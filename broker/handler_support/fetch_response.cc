@@ -24,7 +24,7 @@ class FetchResponseBuilder {
   }
 
   void add_read(SlotRead& read) {
-    const FetchSlot& slot = session_.slot(read.index);
+    FetchSlot& slot = session_.slot(read.index);
     PartitionFetchResult& result = read.result;
     const KafkaError error = result.error ? to_kafka(result.error->code) : slot.refusal;
     const bool has_error = error != KafkaError::kNone;
@@ -32,7 +32,7 @@ class FetchResponseBuilder {
     if (!is_new && !session_.is_full_request() && !result.diverging && slot.nearer == kNoNode)
       return;
     PartitionData& data = add_partition(slot);
-    if (has_error) return set_error(data, slot, error);
+    if (has_error) return set_error_or_hint(data, slot, error);
     set_offsets(data, slot);
     set_records(data, slot, result);
   }
@@ -91,6 +91,20 @@ class FetchResponseBuilder {
     data.records = std::move(result.records);
   }
 
+  void set_error_or_hint(PartitionData& data, FetchSlot& slot, KafkaError error) {
+    const MetadataView& metadata = context_.metadata();
+    const OldEpochResponse response =
+        takes_hints_without_error()
+            ? respond_to_old_epoch(metadata, slot, error, context_.now().mono)
+            : OldEpochResponse::kError;
+    if (response == OldEpochResponse::kNothing) {
+      built_.awaits_new_epoch = true;
+      return;
+    }
+    set_error(data, slot, error);
+    if (response == OldEpochResponse::kHintOnly) data.error_code = KafkaError::kNone;
+  }
+
   void set_error(PartitionData& data, const FetchSlot& slot, KafkaError error) {
     data.error_code = error;
     if (slot.id.topic_id.is_zero()) return;
@@ -102,8 +116,18 @@ class FetchResponseBuilder {
     }
     const MetadataView& metadata = context_.metadata();
     if (has_to_ask_elsewhere(metadata, slot.id, error)) built_.has_to_ask_elsewhere = true;
-    if (is_rejected_by_follower(metadata, slot, error)) built_.is_rejected_by_follower = true;
+    if (is_rejected_by_follower(metadata, slot, error)) {
+      built_.is_rejected_by_follower = true;
+      if (consumer_.can_miss_leader)
+        data.preferred_read_replica = leader_to_return_to(metadata, slot);
+    }
     add_leader_hint(metadata, call_, kFetchHints, slot.id, data, built_.response.node_endpoints);
+  }
+
+  /// librdkafka ignores a hint without endpoints. Only a session that is kept can limit the time.
+  [[nodiscard]] bool takes_hints_without_error() const {
+    return consumer_.can_miss_leader && consumer_.may_be_redirected &&
+           call_.version >= kFetchHints.endpoints && context_.fetch_sessions().is_kept(session_);
   }
 
   TopicCounters& counters_of(const SessionTopic& topic) {

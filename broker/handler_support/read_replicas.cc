@@ -1,6 +1,8 @@
 #include "broker/handler_support/read_replicas.h"
 
 #include "broker/fetch/known_clients.h"
+#include "broker/handler_support/leader_hints.h"
+#include "broker/limits.h"
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/image.h"
 
@@ -47,6 +49,7 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   consumer.is_redirected_unasked =
       consumer.may_be_redirected && !(is_rack_of_node && racks.has_selector);
   consumer.needs_disconnect = consumer.may_read_follower() && stays_with_rejecting_follower(name);
+  consumer.can_miss_leader = consumer.may_read_follower() && can_miss_promoted_follower(name);
   return consumer;
 }
 
@@ -75,6 +78,28 @@ bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot
   const auto* const state = metadata.image().partition(slot.id);
   return state != nullptr && state->leader != metadata.self() &&
          state->leader_epoch == slot.position.current_leader_epoch;
+}
+
+OldEpochResponse respond_to_old_epoch(const MetadataView& metadata, FetchSlot& slot,
+                                      kafka::KafkaError error, MonotonicTime now) {
+  const auto* const state = metadata.image().partition(slot.id);
+  const LeaderEpoch known = slot.position.current_leader_epoch;
+  if (!deserves_leader_hint(error) || state == nullptr || state->leader != metadata.self() ||
+      known == kNoLeaderEpoch || known >= state->leader_epoch ||
+      has_to_ask_elsewhere(metadata, slot.id, error))
+    return OldEpochResponse::kError;
+  if (std::exchange(slot.hinted_for, known) != known) {
+    slot.hinted_at = now;
+    return OldEpochResponse::kHintOnly;
+  }
+  return now - slot.hinted_at < kLeaderHintTime ? OldEpochResponse::kNothing
+                                                : OldEpochResponse::kError;
+}
+
+NodeId leader_to_return_to(const MetadataView& metadata, const FetchSlot& slot) {
+  const NodeId leader = metadata.image().partition(slot.id)->leader;
+  // After a redirect the consumer does not refresh its metadata, as it does after the error alone.
+  return metadata.lease().is_expired ? kNoNode : leader;
 }
 
 }  // namespace millrace::broker

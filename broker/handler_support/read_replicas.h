@@ -15,6 +15,7 @@ struct ConsumerLocation {
   bool may_be_redirected = false;       // by a leader in another rack
   bool is_redirected_unasked = false;   // but not because of its client.rack and the selector
   bool needs_disconnect = false;        // see stays_with_rejecting_follower()
+  bool can_miss_leader = false;         // see can_miss_promoted_follower()
 
   /// Does not depend on this node's millrace.client.racks, which may differ from the leader's.
   [[nodiscard]] bool may_read_follower() const { return has_client_rack || is_known_client; }
@@ -33,5 +34,18 @@ void choose_replica(const MetadataView& metadata, const Call& call,
 /// rejected the partition.
 [[nodiscard]] bool is_rejected_by_follower(const MetadataView& metadata, const FetchSlot& slot,
                                            kafka::KafkaError error);
+
+/// What a consumer that can miss the leader gets for an error of one partition.
+enum class OldEpochResponse { kError, kHintOnly, kNothing };
+
+/// If this node leads the partition in a newer epoch than the consumer knows, the consumer first
+/// gets only the leader hint, so that it stays here. It then has kLeaderHintTime to apply the hint
+/// before it gets the error. The slot keeps that state.
+[[nodiscard]] OldEpochResponse respond_to_old_epoch(const MetadataView& metadata, FetchSlot& slot,
+                                                    kafka::KafkaError error, MonotonicTime now);
+
+/// Returns the leader if a rejected consumer should get it as its preferred read replica, and
+/// otherwise kNoNode. Requires: is_rejected_by_follower().
+[[nodiscard]] NodeId leader_to_return_to(const MetadataView& metadata, const FetchSlot& slot);
 
 }  // namespace millrace::broker

@@ -350,13 +350,14 @@ class PendingFetch final : public PendingRequest {
       return true;
     }
     charge_fetched_bytes(context, call_, built.record_bytes);
-    if (built.record_bytes > 0 || !(is_early || has_to_leave)) {
+    if (built.record_bytes > 0 || !(is_early || has_to_leave || built.awaits_new_epoch)) {
       context.reply(call_, built.response);
     } else {
+      const auto delay = is_early || has_to_leave ? kUnwatchedFetchDelay : kLeaderHintFetchDelay;
       context.pending().add(
           context.pending().next_token(),
           std::make_unique<DelayedFetchResponse>(call_, built.response, closes_connection),
-          std::min(deadline_, context.now().mono + kUnwatchedFetchDelay));
+          std::min(deadline_, context.now().mono + delay));
     }
     return true;
   }

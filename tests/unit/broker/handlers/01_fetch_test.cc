@@ -642,5 +642,69 @@ TEST_CASE("fetch: a follower without the subnet map serves a redirected client")
   REQUIRE(broker.take_reply(sent).value().kind == Reply::Kind::kClose);
 }
 
+FetchRequest request_with_epoch(const FetchFrom& from, LeaderEpoch epoch, std::int16_t version) {
+  FetchRequest request = fetch_request({from}, version);
+  request.max_wait_ms = 500;
+  request.min_bytes = 1;
+  request.topics[0].partitions[0].current_leader_epoch = epoch;
+  return request;
+}
+
+FetchResponse::PartitionData fetch_with_epoch(BrokerHarness& broker, const FetchFrom& from,
+                                              LeaderEpoch epoch, std::int16_t version = 16) {
+  const auto response =
+      broker.ask<FetchResponse>(version, request_with_epoch(from, epoch, version));
+  return response.responses.at(0).partitions.at(0);
+}
+
+TEST_CASE("fetch: a promoted follower keeps librdkafka with a hint that has no error") {
+  const auto [software, address, version, error] =
+      GENERATE(table<std::string, std::string, std::int16_t, KafkaError>(
+          {{"librdkafka", "10.1.0.1", 16, KafkaError::kNone},
+           {"librdkafka", "10.1.0.1", 15, KafkaError::kFencedLeaderEpoch},
+           {"librdkafka", "10.9.0.1", 16, KafkaError::kFencedLeaderEpoch},
+           {"apache-kafka-java", "10.1.0.1", 16, KafkaError::kFencedLeaderEpoch}}));
+  BrokerHarness broker({.settings = {{"millrace.client.racks", "10.1.0.0/16=az-1"}}});
+  const TopicId id = broker.create_topic("t");
+  produce(broker, {.id = id}, {.records = 3});
+  add_replicas(broker, NodeId(2));
+  identify_as(broker, software, address);
+  const LeaderEpoch old = broker.topic("t").partitions[0].leader_epoch;
+  add_replicas(broker, NodeId(1));
+  const auto first = fetch_with_epoch(broker, {.id = id}, old, version);
+  REQUIRE(first.error_code == error);
+  REQUIRE(first.current_leader.leader_id == NodeId(1));
+  REQUIRE(first.current_leader.leader_epoch > old);
+  REQUIRE(first.records->empty());
+  if (error != KafkaError::kNone) return;
+
+  const RequestId again =
+      broker.send(broker.connection_of(0), version, request_with_epoch({.id = id}, old, version));
+  broker.settle();
+  REQUIRE_FALSE(broker.take_reply(again));
+  broker.pass(kLeaderHintFetchDelay);
+  const auto repeated =
+      broker.response_to<FetchResponse>(again, version).responses.at(0).partitions.at(0);
+  REQUIRE(repeated.error_code == KafkaError::kNone);
+  REQUIRE(repeated.current_leader.leader_id == kNoNode);
+  REQUIRE(repeated.records->empty());
+
+  broker.pass(kLeaderHintTime);
+  REQUIRE(fetch_with_epoch(broker, {.id = id}, old).error_code == KafkaError::kFencedLeaderEpoch);
+}
+
+TEST_CASE("fetch: a follower that rejects librdkafka also redirects it to the leader") {
+  const auto [software, replica] =
+      GENERATE(table<std::string, int>({{"librdkafka", 2}, {"apache-kafka-java", -1}}));
+  BrokerHarness broker;
+  const TopicId id = broker.create_topic("t");
+  add_replicas(broker, NodeId(2));
+  identify_as(broker, software, "10.1.0.1");
+  const auto data = fetch_with_epoch(broker, {.id = id, .offset = 9},
+                                     broker.topic("t").partitions[0].leader_epoch);
+  REQUIRE(data.error_code == KafkaError::kNotLeaderOrFollower);
+  REQUIRE(data.preferred_read_replica == NodeId(replica));
+}
+
 }  // namespace
 }  // namespace millrace::broker
