@@ -119,6 +119,9 @@ class NumberWriter(Application):
         turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
         while not self.stopping.is_set():
             producer = Producer(self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000})
+            # A record that comes before the first connection waits for a timer of librdkafka, which would count as a stall.
+            with contextlib.suppress(KafkaException):
+                producer.list_topics(timeout=5)
             is_alive = self.lasts(60)
             while is_alive():
                 for partition in itertools.islice(turns, self.records_per_second // 5):
