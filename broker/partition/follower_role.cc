@@ -28,6 +28,19 @@ bool is_all_written(const storage::Log& log) {
   return log.written_end() == log.log_end();
 }
 
+/// Whether the truncation removes a committed marker of a compacted log, as after an unclean
+/// election. The leader may have that transaction only as an empty batch, and would never end it.
+bool reopens_decided_transaction(const LocalReplica& replica, const storage::TruncationPoint& cut) {
+  const storage::Log& log = *replica.log;
+  if (!log.config().compacts || log.corruption()) return false;
+  // After a restart the high watermark may be too low, but only decided records are compacted.
+  return std::ranges::any_of(cut.producers.open_transactions(), [&](const auto& open) {
+    return !log.producers().open_transactions().contains(open) &&
+           (cut.end < replica.high_watermark ||
+            open.first < log.compactor().state().compacted_end());
+  });
+}
+
 }  // namespace
 
 void FollowerRole::follow(const Leader& leader, BrokerEpoch broker_epoch) {
@@ -247,7 +260,10 @@ void FollowerRole::on_truncation_located(std::optional<Offset> located,
   if (!cut) return reject("the log cannot be truncated: " + cut.error().message);
   // If the log has changed since the plan, it is not truncated, and advance() plans again.
   const bool is_settled = is_all_written(log()) && !log().truncating();
-  if (is_settled && cut->end < log().log_end()) static_cast<void>(log().truncate(*cut));
+  if (!is_settled || cut->end >= log().log_end()) return;
+  if (!replica_.is_electable() && reopens_decided_transaction(replica_, *cut))
+    return begin_restart(log().log_start());
+  static_cast<void>(log().truncate(*cut));
 }
 
 void FollowerRole::on_truncated() {

@@ -112,20 +112,6 @@ void compare_replicas(SimCluster& cluster) {
   }
 }
 
-bool has_emptied_open_transaction(SimCluster& cluster, NodeId node,
-                                  const broker::PartitionStats& stats) {
-  const controller::TierState* const tier = cluster.image().tier(stats.id);
-  if (stats.is_leader || tier == nullptr || !stats.oldest_transaction ||
-      stats.oldest_transaction->first_offset >= tier->end)
-    return false;
-  return std::ranges::any_of(stored_batches(cluster.disk(node), stats.topic, stats.id.partition),
-                             [&](const StoredAt& each) {
-                               return each.header.base_offset ==
-                                          stats.oldest_transaction->first_offset &&
-                                      each.header.record_count == 0;
-                             });
-}
-
 void compare_open_transactions(SimCluster& cluster) {
   auto replicas = cluster.all_replicas();
   std::erase_if(replicas, [](const auto& each) {
@@ -138,8 +124,7 @@ void compare_open_transactions(SimCluster& cluster) {
   for (const auto& [node, a] : replicas) {
     for (const auto& [other, b] : replicas) {
       if (a.id != b.id || a.log_end != b.log_end || a.last_stable_offset >= b.last_stable_offset ||
-          is_explained_by_deletion(cluster.disk(node), a, b) ||
-          has_emptied_open_transaction(cluster, node, a))
+          is_explained_by_deletion(cluster.disk(node), a, b))
         continue;
       cluster.violate(fmt::format(
           "T9: {}-{} ends at {} with last stable offset {} on node {}, and {} on node {}", a.topic,

@@ -14,10 +14,4 @@ void compare_open_transactions(SimCluster& cluster);
 /// Whether every replica on a running broker has caught up with its leader.
 [[nodiscard]] bool has_converged(const SimCluster& cluster);
 
-/// Whether a follower's oldest open transaction has only lost its marker, with all other disks,
-/// after compaction had emptied its batches. The leader has the tier, in which those open no
-/// transaction. docs/limits.md has the case.
-bool has_emptied_open_transaction(SimCluster& cluster, NodeId node,
-                                  const broker::PartitionStats& stats);
-
 }  // namespace millrace::sim

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include "tests/sim/cluster/main_workload.h"
-#include "tests/sim/cluster/replica_check.h"
 #include "tests/sim/cluster/tier/ledger_client.h"
 
 namespace millrace::sim {
@@ -78,8 +77,7 @@ std::string TierScenario::why_unsettled(const std::set<TopicPartitionId>& ids) c
     if (stats.high_watermark < tier->end) return what + "ends below its tier";
     if (stats.log_start != tier->start) return what + "has another log start offset than its tier";
     if (stats.oldest_transaction && stats.oldest_transaction->first_offset < tier->end &&
-        !tier->is_empty() && !topic.is_read_only() &&
-        !(has_lost_disks_ && has_emptied_open_transaction(cluster_, node, stats)))
+        !tier->is_empty() && !topic.is_read_only())
       return what + "has an open transaction that its tier has decided";
     if (stats.is_leader && has_setting(topic, controller::kRemoteStorageEnable) &&
         tier->end < stats.last_stable_offset)

@@ -187,10 +187,13 @@ std::uint64_t ReplicaGroup::append_at(NodeId node, const std::string& value, std
                                       int records) {
   kafka::BatchBuilder builder{kafka::BatchOptions()};
   for (int i = 0; i < records; ++i) builder.add(now_.wall, std::nullopt, as_bytes(value));
-  const SharedBytes bytes = builder.build();
+  return append_batch(node, builder.build(), acks);
+}
+
+std::uint64_t ReplicaGroup::append_batch(NodeId node, const SharedBytes& bytes, std::int16_t acks,
+                                         AppendRequest ask) {
   const auto header = kafka::parse_batch_header(bytes.view());
   must(header);
-  AppendRequest ask;
   ask.reply_to = {kShard, ++last_token_};
   ask.id = id();
   ask.batch = {*header, bytes};

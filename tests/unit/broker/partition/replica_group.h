@@ -54,6 +54,9 @@ class ReplicaGroup {
   /// The same for a node that may not be the leader.
   std::uint64_t append_at(NodeId node, const std::string& value, std::int16_t acks = -1,
                           int records = 1);
+  /// The same for any batch. `ask` may have the fields of a transaction.
+  std::uint64_t append_batch(NodeId node, const SharedBytes& bytes, std::int16_t acks = -1,
+                             AppendRequest ask = {});
   /// If set, the batches of append() and append_at() have these conditions.
   std::shared_ptr<const BatchConditions> conditions;
   std::map<std::uint64_t, AppendResponse> answers;

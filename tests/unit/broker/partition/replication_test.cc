@@ -1,4 +1,5 @@
 #include "broker/limits.h"
+#include "proto/kafka/records/batch_builder.h"
 #include "tests/support/catch.h"
 #include "tests/unit/broker/partition/replica_group.h"
 
@@ -327,6 +328,44 @@ TEST_CASE("a follower compacts only what is committed") {
   REQUIRE(follower.replica().high_watermark.value() == 3);
   const Now later{MonotonicTime(seconds(2'000)), TimestampMs(1'700'000'999'000)};
   REQUIRE(follower.compaction().find_due(later).segments == 3);
+}
+
+TEST_CASE("a follower copies a compacted log again if it would lose a committed marker") {
+  const auto [compacts, is_committed, copied_from] =
+      GENERATE(table<bool, bool, int>({{true, true, 0}, {true, false, 1}, {false, true, 1}}));
+  ReplicaGroup group(3, 2, {.compacts = compacts});
+  const kafka::TransactionMarker marker{{ProducerId(7), ProducerEpoch(0)}, true, LeaderEpoch(0)};
+  kafka::BatchBuilder builder({.producer_id = marker.producer.id,
+                               .producer_epoch = marker.producer.epoch,
+                               .base_sequence = Sequence(0),
+                               .transactional = true});
+  builder.add(TimestampMs(1'700'000'000'000), as_bytes("k"), as_bytes("a"));
+  group.append_batch(kOne, builder.build());
+  group.pass(milliseconds(100));
+  group.set_connected(kOne, kThree, false);
+  group.set_connected(kTwo, kThree, false);
+  if (is_committed) {
+    group.role.isr = {kOne, kTwo};
+    group.elect(kOne);
+  }
+  group.append_batch(kOne, kafka::build_marker(marker, TimestampMs(1'700'000'000'000)), -1,
+                     {.marker = WriteMarker{marker}});
+  group.pass(milliseconds(100));
+  REQUIRE(group.replica(kTwo).log->log_end() == Offset(2));
+  REQUIRE(group.replica(kTwo).high_watermark == Offset(is_committed ? 2 : 1));
+
+  std::optional<Offset> first_copied;
+  group.on_message = [&](NodeId from, NodeId to, ReplicaMessage& message) {
+    const auto* const data = std::get_if<ReplicaData>(&message);
+    if (data != nullptr && from == kThree && to == kTwo && !first_copied) first_copied = data->from;
+    return true;
+  };
+  group.role.isr = {kThree};
+  group.elect(kThree);
+  group.set_connected(kTwo, kThree, true);
+  group.pass(milliseconds(500));
+  REQUIRE(first_copied == Offset(copied_from));
+  REQUIRE(group.replica(kTwo).log->log_end() == Offset(1));
 }
 
 TEST_CASE("a leader that names a wrong end costs a follower nothing that is committed") {
