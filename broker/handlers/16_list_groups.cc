@@ -4,12 +4,20 @@
 #include <cctype>
 #include <set>
 
+#include "broker/coordination/coordinator_topics.h"
 #include "broker/groups/messages.h"
+#include "broker/requests/api_entry.h"
 #include "broker/requests/handler_context.h"
 
 namespace millrace::broker {
 
 namespace {
+
+std::int32_t count_leaderless_partitions(const controller::Topic* topic) {
+  if (topic == nullptr) return 0;
+  return static_cast<std::int32_t>(std::ranges::count_if(
+      topic->partitions, [](const controller::Partition& each) { return each.leader == kNoNode; }));
+}
 
 class PendingListGroups final : public PendingRequestFor<ShardGroupsResponse> {
  public:
@@ -34,6 +42,10 @@ class PendingListGroups final : public PendingRequestFor<ShardGroupsResponse> {
     if (--outstanding_ > 0) return false;
     std::sort(response_.groups.begin(), response_.groups.end(),
               [](const auto& a, const auto& b) { return a.group_id < b.group_id; });
+    if (context.clients().software(call_.id.connection).name == kOwnSoftware) {
+      response_.leaderless_partitions =
+          count_leaderless_partitions(context.metadata().image().topic(kOffsetsTopic));
+    }
     context.reply(call_, response_);
     return true;
   }

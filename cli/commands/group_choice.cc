@@ -13,19 +13,24 @@ namespace millrace::cli {
 
 namespace {
 
-/// No node lists the groups of a partition of __consumer_offsets that has no leader.
-std::optional<Problem> missing_coordinators(const kafka::MetadataResponse& cluster) {
+constexpr const char* kOffsetsTopic = "__consumer_offsets";
+
+/// Returns 0 if the user may not describe that topic. Since 0.5.0 the nodes report the count too.
+std::int32_t count_missing_coordinators(const kafka::MetadataResponse& cluster) {
   for (const auto& topic : cluster.topics) {
-    if (topic.name != "__consumer_offsets") continue;
-    const auto count = std::ranges::count(topic.partitions, kNoNode,
-                                          [](const auto& each) { return each.leader_id; });
-    if (count == 0) break;
-    return Problem{ExitCode::kFailed, "LEADER_NOT_AVAILABLE", *topic.name,
-                   fmt::format("cannot list all groups: {} of {} partitions of {} have no leader",
-                               count, topic.partitions.size(), *topic.name),
-                   "millrace cluster health says why"};
+    if (topic.name != kOffsetsTopic) continue;
+    return static_cast<std::int32_t>(std::ranges::count(
+        topic.partitions, kNoNode, [](const auto& each) { return each.leader_id; }));
   }
-  return std::nullopt;
+  return 0;
+}
+
+/// No node lists the groups of a partition of __consumer_offsets that has no leader.
+Problem incomplete_list(std::int32_t leaderless_partitions) {
+  return {ExitCode::kFailed, "LEADER_NOT_AVAILABLE", kOffsetsTopic,
+          fmt::format("cannot list all groups: {} has no leader for {} of its partitions",
+                      kOffsetsTopic, leaderless_partitions),
+          "millrace cluster health says why"};
 }
 
 Outcome request_groups(Client& client) {
@@ -33,7 +38,7 @@ Outcome request_groups(Client& client) {
   auto cluster = client.metadata_of_all();
   if (!cluster) return Outcome::failed(cluster.error());
   Outcome outcome;
-  if (auto missing = missing_coordinators(*cluster)) outcome.errors.push_back(*std::move(missing));
+  std::int32_t leaderless = count_missing_coordinators(*cluster);
   for (const auto& broker : cluster->brokers) {
     const auto name = to_string(broker.node_id);
     auto node = client.advertised_node(*cluster, broker.node_id);
@@ -48,6 +53,7 @@ Outcome request_groups(Client& client) {
       outcome.errors.push_back(refused_by_node(response->error_code, "", name,
                                                "cannot list all groups of node " + name));
     }
+    leaderless = std::max(leaderless, response->leaderless_partitions);
     for (const auto& group : response->groups) {
       outcome.items.push_back({{"name", group.group_id},
                                {"state", group.group_state},
@@ -56,6 +62,7 @@ Outcome request_groups(Client& client) {
                                {"type", group.group_type.empty() ? "classic" : group.group_type}});
     }
   }
+  if (leaderless > 0) outcome.errors.insert(outcome.errors.begin(), incomplete_list(leaderless));
   std::sort(outcome.items.begin(), outcome.items.end(),
             [](const Json& a, const Json& b) { return a["name"] < b["name"]; });
   return outcome;

@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import harness
 from harness.quorum_cluster import QuorumCluster
+from harness.securing import AUTHORIZER
 
 
 def run_side_by_side(node, lines):
@@ -18,7 +19,8 @@ class CommandOutagesTest(unittest.TestCase):
     def setUp(self):
         self.cluster = QuorumCluster(self, 3)
         for node in self.cluster.nodes:
-            node.settings.update({"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3"})
+            node.settings.update({"offsets.topic.num.partitions": "3", "transaction.state.log.num.partitions": "3",
+                                  "authorizer.class.name": AUTHORIZER, "allow.everyone.if.no.acl.found": "true"})
         self.cluster.start()
         self.cluster.node(1).create_topic("t", 3)
         self.cluster.wait_for_replicas("t")
@@ -53,10 +55,11 @@ class CommandOutagesTest(unittest.TestCase):
         self.cluster.node(1).millrace("partition", "move", "__consumer_offsets", "0", "--replicas", "2", "--wait", "1m")
         self.cluster.node(2).kill()
         harness.wait_until(lambda: self.cluster.partitions("__consumer_offsets", self.cluster.node(1).address)[0]["leader_id"] != 2, "the fence")
+        self.cluster.node(1).millrace("acl", "create", "--deny-principal", "ANONYMOUS", "--topic", "__consumer_offsets")
         for line, done in run_side_by_side(self.cluster.node(1), ("group list", "group lag --all", "topic copy t --to-origin --dry-run")).items():
             with self.subTest(line):
                 self.assertEqual(done.returncode, 1)
-                self.assertIn("1 of 3 partitions of __consumer_offsets have no leader", done.stderr)
+                self.assertIn("__consumer_offsets has no leader for 1 of its partitions", done.stderr)
 
     def test_health_blames_the_lost_quorum_and_not_the_survivor(self):
         self.cluster.lead(2)

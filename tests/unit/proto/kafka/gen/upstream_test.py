@@ -139,6 +139,8 @@ INTENDED_DIFFERENCES = [
     "ListOffsetsResponse.Topics.Partitions: the list of fields is ['partition_index', 'error_code', 'timestamp', 'offset',"
     " 'leader_epoch'] upstream, ['partition_index', 'error_code', 'old_style_offsets', 'timestamp', 'offset',"
     " 'leader_epoch', 'markers_from'] here",
+    "ListGroupsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'groups'] upstream,"
+    " ['throttle_time_ms', 'error_code', 'groups', 'leaderless_partitions'] here",
     "AddPartitionsToTxnRequest: versions is 0-5 upstream, 0-3 here",
     "AddPartitionsToTxnResponse: versions is 0-5 upstream, 0-3 here",
     "DescribeLogDirsResponse: the list of fields is ['throttle_time_ms', 'error_code', 'results'] upstream,"
