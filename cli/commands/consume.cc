@@ -63,6 +63,9 @@ class RecordWriter {
     buffer_.clear();
   }
   [[nodiscard]] bool broken() const { return !out_.good(); }
+  [[nodiscard]] bool prints_headers() const {
+    return is_document(format_) || text_.prints_headers();
+  }
 
  private:
   void write_tsv(const Record& record) {
@@ -236,6 +239,7 @@ Answer<void> print_records(Context& context) {
                                                         ? RecordSelector::Skipping::kUnlessRetriable
                                                         : RecordSelector::Skipping::kAll));
   CLI_LET(consumer, open_consumer(context, limit));
+  if (writer.prints_headers()) consumer->require_whole_headers();
   const auto done = copy_records(context, limit, *consumer, selector, writer);
   selector.finish();
   print_warnings(context, *consumer);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 
@@ -67,6 +68,10 @@ void RecordFormat::append(const Record& record, std::string& out, bool is_for_te
         out.replace(start, std::string::npos, without_controls(out.substr(start)));
     }
   }
+}
+
+bool RecordFormat::prints_headers() const {
+  return std::ranges::contains(pieces_, 'h', &Piece::verb);
 }
 
 void RecordFormat::append_verb(char verb, const Record& record, std::string& out) {

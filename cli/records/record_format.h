@@ -19,6 +19,7 @@ class RecordFormat {
 
   /// For a terminal, only the literal text keeps its control characters.
   void append(const Record& record, std::string& out, bool is_for_terminal = false) const;
+  [[nodiscard]] bool prints_headers() const;
 
  private:
   struct Piece {

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <map>
+
 #include "cli/text/duration.h"
 
 namespace millrace::cli {
@@ -30,9 +33,26 @@ std::vector<RecordHeader> headers_of(const rd_kafka_message_t& message) {
   return headers;
 }
 
+/// librdkafka refuses over 100,000 headers, and returns a name only up to a zero byte. Its lookup
+/// by name compares whole names, so it then finds fewer headers than `headers` has.
+bool are_whole(const std::vector<RecordHeader>& headers, const rd_kafka_message_t& message) {
+  rd_kafka_headers_t* raw = nullptr;
+  if (const auto error = rd_kafka_message_headers(&message, &raw))
+    return error == RD_KAFKA_RESP_ERR__NOENT;
+  std::map<std::string_view, std::size_t> counts;
+  for (const RecordHeader& header : headers) ++counts[header.first];
+  return std::ranges::all_of(counts, [&](const auto& each) {
+    const void* value = nullptr;
+    std::size_t size = 0;
+    return rd_kafka_header_get(raw, each.second - 1, std::string(each.first).c_str(), &value,
+                               &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
+  });
+}
+
 }  // namespace
 
-void fill_record(const std::string& topic, const rd_kafka_message_t& message, Record& record) {
+Answer<void> RecordSource::fill_record(const std::string& topic, const rd_kafka_message_t& message,
+                                       Record& record) const {
   rd_kafka_timestamp_type_t type{};
   record.topic = topic;
   record.partition = PartitionIndex(message.partition);
@@ -41,6 +61,13 @@ void fill_record(const std::string& topic, const rd_kafka_message_t& message, Re
   record.key = bytes_or_null(message.key, message.key_len);
   record.value = bytes_or_null(message.payload, message.len);
   record.headers = headers_of(message);
+  if (!requires_whole_headers_ || are_whole(record.headers, message)) return {};
+  return problem(
+      {ExitCode::kFailed, "INVALID_RECORD", topic,
+       fmt::format("cannot read the headers at offset {} of {}/{}: there are over 100,000, or a "
+                   "name has a zero byte",
+                   message.offset, topic, message.partition),
+       "begin after that offset, or read the record with another client"});
 }
 
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,

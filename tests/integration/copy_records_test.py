@@ -129,6 +129,19 @@ class CopyTest(RecordsTest):
         self.assertTrue(self.read(self.target) == self.read(self.source))
         self.assertIn("copied 0 records", self.copy(self.target).stderr)
 
+    def test_headers_that_librdkafka_would_change_stop_a_copy_and_an_export(self):
+        self.create_both(2)
+        for partition, names in enumerate((["a", "a\0b"], ["a"] * 100_001)):
+            lines = [json.dumps({"value": "v", "headers": [{"key": name, "value": None} for name in each]})
+                     for each in (["a", "a", ""], names)]
+            self.node.millrace("produce", self.source, "-p", str(partition), "--format", "json", stdin="\n".join(lines))
+            read = ("consume", self.source, "-p", str(partition), "-e")
+            self.assertEqual(self.node.millrace(*read).stdout, "v\nv\n")
+            for done in (self.node.millrace(*read, "-f", "%h", check=False), self.node.millrace(*read, "-o", "json", check=False),
+                         self.copy(self.target, "-p", str(partition), check=False)):
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(f"cannot read the headers at offset 1 of {self.source}/{partition}", done.stdout + done.stderr)
+
     def test_a_search_is_copied_and_continued(self):
         self.create_both(2)
         now = int(time.time() * 1000)
