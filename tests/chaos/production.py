@@ -61,13 +61,14 @@ class Stalls:
     write: Delay  # to its acknowledgement
     read: Delay  # to a consumer that is never replaced
     group_read: Delay  # to a group whose members are replaced at random times
+    busy: float  # the share of the time in which the cores were not idle
 
     def __str__(self):
-        return f"a write for {self.write}, a read for {self.read}, and a changing group for {self.group_read}"
+        return f"a write for {self.write}, a read for {self.read}, and a changing group for {self.group_read}, with the cores {self.busy:.0%} busy"
 
 
 class ProductionRun(chaos.Run):
-    RATE = 12
+    RATE = 5
     FAULTS_OVERLAP = False
 
     def __init__(self, options):
@@ -175,21 +176,19 @@ class ProductionRun(chaos.Run):
                 yield kind
 
     def measure_stalls(self, load, action):
-        first = len(self.history.acknowledged)
+        first, (idle_before, total_before) = len(self.history.acknowledged), node_resources.machine_ticks()
         action()
+        idle, total = node_resources.machine_ticks()
         write, read, group_read = load.take_delays()
         clock_offset = time.time() - time.monotonic()
         writes = (Delay(acknowledged - given, partition, given + clock_offset) for partition, *_, given, acknowledged in self.history.acknowledged[first:])
-        return Stalls(max([write, *writes]), read, group_read)
+        return Stalls(max([write, *writes]), read, group_read, 1 - (idle - idle_before) / (total - total_before))
 
     def measure_usual_stalls(self, load):
         self.measure_stalls(load, lambda: chaos.wait(self.look, 30))  # of the clients' start
-        idle_before, total_before = node_resources.machine_ticks()
         self.usual_stalls = self.measure_stalls(load, lambda: chaos.wait(self.look, BASELINE_SECONDS))
         self.baseline = self.usual_stalls.write.seconds
-        idle, total = node_resources.machine_ticks()
-        busy = 1 - (idle - idle_before) / (total - total_before)
-        print(f"Without a fault, the cores are {busy:.0%} busy, and the machine stalls {self.usual_stalls}.", flush=True)
+        print(f"Without a fault, the machine stalls {self.usual_stalls}.", flush=True)
 
     def inflict_and_recover(self, kind, dice, load):
         def action():

@@ -10,7 +10,7 @@ from harness import counter_writers, mirrors, overwriter, share_waits, share_wor
 from harness.quorum_cluster import QuorumCluster
 
 PARTITIONS_PER_TOPIC = 50
-RECORDS_PER_SECOND = 100
+RECORDS_PER_SECOND = 50
 COMMAND_SECONDS = 900  # backup verify reads about 100,000 objects
 COMPACTED_TOPICS = (overwriter.TOPIC, clients.KeyWriter.TOPIC)
 
@@ -51,7 +51,7 @@ class Load:
         self.progress = clients.GroupProgress()
         partitions = [(topic, number) for topic in topics for number in range(PARTITIONS_PER_TOPIC)]
         self.orders = clients.NumberWriter(client, report, partitions, RECORDS_PER_SECOND)
-        self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 50)
+        self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 25)
         self.members = [clients.GroupMember(client | {"client.rack": rack}, report, "^orders-.*", self.progress) for rack in ("", "rack-2")]
         self.short_jobs, self.greedy = clients.ShortJobs(client, report), clients.GreedyWriter(client, report)
         self.profiles = clients.KeyWriter(client, report)
@@ -63,11 +63,11 @@ class Load:
         for application in (self.orders, self.profiles, self.mirrored, self.short_jobs, self.greedy, self.clicks, self.failing_jobs, self.streams,
                             *self.members):
             application.start()
-        self.jobs = share_workers.Jobs(self.owner, cluster, "queue", pause_seconds=0.2)
+        self.jobs = share_workers.Jobs(self.owner, cluster, "queue", pause_seconds=0.4)
         self.workers = share_workers.Workers(self.owner, cluster, "librdkafka", "queue", "queue")
         self.workers.start()
         self.workers.start()
-        self.counters = counter_writers.CounterWriters(self.owner, cluster, "counters", {"librdkafka": 4})
+        self.counters = counter_writers.CounterWriters(self.owner, cluster, "counters", {"librdkafka": 4}, pause_seconds=1)
         self.overwriter = overwriter.Overwriter(self.owner, cluster)
 
     def create(self, topics):

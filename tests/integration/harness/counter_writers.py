@@ -18,16 +18,16 @@ def command_of(client: str) -> list:
 
 
 class CounterWriters:
-    """`writers` has the number of writers for each client, at least two. The topic has two partitions."""
+    """`writers` has the number of writers for each client, at least two. The topic has two partitions. Only librdkafka's writers take a pause."""
 
-    def __init__(self, test, cluster, topic: str, writers: dict[str, int]):
+    def __init__(self, test, cluster, topic: str, writers: dict[str, int], pause_seconds: float | None = None):
         self.test, self.cluster, self.topic = test, cluster, topic
         self.processes: dict[str, subprocess.Popen] = {}
-        first = 0
+        first, pause = 0, [str(pause_seconds)] if pause_seconds else []
         for client, count in writers.items():
             with open(self.file_of(client, "out"), "wb") as out, open(self.file_of(client, "err"), "wb") as err:
                 self.processes[client] = test.enterContext(subprocess.Popen(
-                    [*command_of(client), cluster.addresses(), topic, str(first), str(count)], stdin=subprocess.PIPE, stdout=out, stderr=err))
+                    [*command_of(client), cluster.addresses(), topic, str(first), str(count), *pause], stdin=subprocess.PIPE, stdout=out, stderr=err))
             test.addCleanup(self.processes[client].kill)
             first += count
 

@@ -1,8 +1,9 @@
-"""Increments counters with conditional appends until standard input ends:  counter_peer.py ADDRESS TOPIC FIRST COUNT
+"""Increments counters with conditional appends until standard input ends:  counter_peer.py ADDRESS TOPIC FIRST COUNT [PAUSE]
 
 Writers FIRST to FIRST + COUNT - 1 each have a consumer and a producer. An even writer uses partition 0 and millrace.if.offset,
 an odd one partition 1 and millrace.if.key.unchanged.after. A value is the counter's new value and an id of the attempt.
 Prints "PARTITION OFFSET KEY VALUE" for each acknowledged record, and "refused" for each INVALID_RECORD.
+A writer reads for up to PAUSE seconds between its attempts.
 """
 
 import itertools
@@ -15,6 +16,7 @@ import client_settings
 from confluent_kafka import Consumer, KafkaError, Producer, TopicPartition
 
 ADDRESS, TOPIC = sys.argv[1:3]
+PAUSE_SECONDS = float(sys.argv[5]) if len(sys.argv) > 5 else 0.2
 
 
 def report(error: KafkaError | None, message) -> None:
@@ -33,7 +35,7 @@ def write(number: int) -> None:
     counters: dict[str, int] = {}
     read_to = -1
     for attempt in itertools.count():
-        for message in consumer.consume(10_000, random.uniform(0, 0.2)):
+        for message in consumer.consume(10_000, random.uniform(0, PAUSE_SECONDS)):
             if not message.error():
                 counters[message.key().decode()], read_to = int(message.value().split()[0]), message.offset()
         key = f"counter-{random.randrange(3)}"
