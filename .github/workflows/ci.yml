@@ -14,7 +14,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # lint and the release tests compare with released commits
           persist-credentials: false
@@ -34,14 +34,14 @@ jobs:
           echo "MILLRACE_CHANGES_SINCE=$BASE" >>"$GITHUB_ENV"
       # ccache's objects, the sources that have passed lint, and the Kafka clients. All are found by their content, so the
       # newest cache is safe for any commit. A saved cache cannot be changed, so each run has a key of its own.
-      - uses: actions/cache/restore@v4
+      - uses: actions/cache/restore@v6
         id: caches
         with:
           path: ${{ runner.temp }}/caches
           key: caches-debian12-${{ github.run_id }}-${{ github.run_attempt }}
           restore-keys: caches-debian12-
       # ./dev installs GCC, CMake, Python, Java, Go and Node.js with it.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: ${{ runner.temp }}/micromamba
       # Process tests need namespaces, loop devices and FUSE, and an init process that reaps stopped nodes.
@@ -58,7 +58,7 @@ jobs:
       - name: Make the caches readable
         if: ${{ !cancelled() }}
         run: sudo chown -R "$USER" "$RUNNER_TEMP/caches"
-      - uses: actions/cache/save@v4
+      - uses: actions/cache/save@v6
         if: ${{ !cancelled() }}
         with:
           path: ${{ runner.temp }}/caches
