@@ -68,7 +68,7 @@ bool hangs_after_broker_removal(std::string_view name, std::string_view version)
 }
 
 bool can_miss_promoted_follower(std::string_view name) {
-  return is_librdkafka(name);
+  return is_librdkafka(name) || name == "millrace-consume";
 }
 
 bool aborts_on_unmatched_subscription(std::string_view name, std::string_view version) {
