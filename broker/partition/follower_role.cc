@@ -35,7 +35,7 @@ bool reopens_decided_transaction(const LocalReplica& replica, const storage::Tru
   if (!log.config().compacts || log.corruption()) return false;
   // After a restart the high watermark may be too low, but only decided records are compacted.
   return std::ranges::any_of(cut.producers.open_transactions(), [&](const auto& open) {
-    return !log.producers().open_transactions().contains(open) &&
+    return open.first >= log.log_start() && !log.producers().open_transactions().contains(open) &&
            (cut.end < replica.high_watermark ||
             open.first < log.compactor().state().compacted_end());
   });
