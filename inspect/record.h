@@ -39,6 +39,7 @@ struct Record {
   std::optional<Decoded> decoded_key{};
   std::optional<Decoded> decoded_value{};
   std::int32_t partition_count = 0;  // of the topic; 0 if it is not known
+  bool has_partial_headers = false;  // the client could not return them whole
 
   friend bool operator==(const Record&, const Record&) = default;
 };

@@ -64,7 +64,8 @@ OrderedJson record_json(const Record& record) {
   put_stored_form(json, RecordPart::kValue, record);
   OrderedJson headers = OrderedJson::array();
   for (const auto& [name, value] : record.headers) {
-    OrderedJson header = {{"key", as_utf8(name)}};
+    OrderedJson header;
+    put_bytes(header, "key", "key_encoding", name);
     put_bytes(header, "value", "encoding", value);
     headers.push_back(std::move(header));
   }

@@ -208,11 +208,15 @@ Answer<bool> copy_records(Context& context, const ReadLimit& limit, RecordSource
     for (Record& record : batch)
       record.partition_count = partition_count =
           std::max(partition_count, record.partition.value() + 1);
+    Answer<void> is_printable;
     const auto is_done = selector.select(batch, [&](const Record& record) {
+      is_printable = check_whole_headers(record);
+      if (!is_printable) return false;
       writer.write(record);
       return --left > 0 && !writer.broken();
     });
     writer.flush();
+    CLI_TRY(is_printable);
     if (!is_done) return problem(is_done.error());
     if (!*is_done) return false;
     if (!writer.broken()) consumer.on_written();
@@ -239,7 +243,7 @@ Answer<void> print_records(Context& context) {
                                                         ? RecordSelector::Skipping::kUnlessRetriable
                                                         : RecordSelector::Skipping::kAll));
   CLI_LET(consumer, open_consumer(context, limit));
-  if (writer.prints_headers()) consumer->require_whole_headers();
+  if (writer.prints_headers()) consumer->detect_partial_headers();
   const auto done = copy_records(context, limit, *consumer, selector, writer);
   selector.finish();
   print_warnings(context, *consumer);

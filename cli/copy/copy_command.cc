@@ -153,7 +153,7 @@ Answer<Outcome> copy_topic(Context& context) {
   range.quick_end = range.resolves_offsets = true;
   CLI_LET(monitor, monitor_of(context, source));
   CLI_LET(consumer, Consumer::open(context.globals(), range, std::move(monitor)));
-  consumer->require_whole_headers();
+  consumer->detect_partial_headers();
   parts.consumer = std::move(consumer);
   context.catch_interrupt();
   return TopicCopy(context, std::move(parts)).run();

@@ -101,6 +101,7 @@ Answer<bool> TopicCopy::copy_batch(std::vector<Record>& batch) {
   CLI_LET(is_whole, parts_.selector.select(batch, [&](const Record& record) {
     matches.push_back({record.topic, record.partition, record.offset, record.timestamp, record.key,
                        record.value, record.headers});
+    matches.back().has_partial_headers = record.has_partial_headers;
     return true;
   }));
   if (!is_whole) return false;
@@ -126,6 +127,7 @@ void TopicCopy::keep_letter(const Record& letter, const LetterRouter::Refusal& r
 }
 
 Answer<void> TopicCopy::copy_record(Record record) {
+  CLI_TRY(check_whole_headers(record));
   if (parts_.router) {
     CLI_LET(refusal, parts_.router->route(record));
     if (refusal) {

@@ -160,7 +160,7 @@ Answer<Consumer::Event> Consumer::on_message(const rd_kafka_message_t& message, 
       at_end_.erase(message.partition);
       behind_stable_end_.erase(message.partition);
       asked_.erase(message.partition);
-      CLI_TRY(fill_record(options_.topic, message, record));
+      fill_record(options_.topic, message, record);
       if (const auto verdict = judge(record); verdict != PartitionLimit::Verdict::kStop)
         return verdict == PartitionLimit::Verdict::kWithin ? Event::kRecord : Event::kNothing;
       at_limit_.insert(message.partition);

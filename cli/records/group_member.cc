@@ -102,7 +102,7 @@ class GroupMember final : public RecordSource {
       must_verify_topic_ = true;
     } else {
       CLI_TRY(check(message->err, "read"));
-      CLI_TRY(fill_record(options_.topic, *message, record));
+      fill_record(options_.topic, *message, record);
       if (try_advance(record)) return Event::kRecord;
     }
     const bool are_all_at_end = std::all_of(assigned_.begin(), assigned_.end(),

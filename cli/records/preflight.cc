@@ -121,10 +121,12 @@ Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
 }
 
 Answer<std::optional<TopicMonitor>> monitor_of(Context& context, const std::string& topic) {
+  const auto client = context.client();
+  auto monitor = client ? TopicMonitor::create(**client, topic) : problem(client.error());
+  if (monitor) return *std::move(monitor);
+  // The command's own client lacks some of those logins.
   if (is_login_of_librdkafka(context.globals().properties)) return std::nullopt;
-  CLI_LET(client, context.client());
-  CLI_LET(monitor, TopicMonitor::create(*client, topic));
-  return std::move(monitor);
+  return problem(std::move(monitor).error());
 }
 
 Answer<std::int32_t> count_partitions(Context& context, const std::string& topic) {

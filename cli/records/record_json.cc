@@ -160,6 +160,8 @@ Answer<void> check_field_names(const Json& object) {
 }
 
 Answer<std::vector<RecordHeader>> get_headers(const Json& object) {
+  static constexpr std::array<std::string_view, 4> kHeaderFields{"key", "key_encoding", "value",
+                                                                 "encoding"};
   std::vector<RecordHeader> headers;
   const auto found = object.find("headers");
   if (found == object.end() || found->is_null()) return headers;
@@ -177,13 +179,13 @@ Answer<std::vector<RecordHeader>> get_headers(const Json& object) {
     const bool named = header.is_object() && header.contains("key") && header["key"].is_string();
     if (!named) return problem(not_a_record("a header has no key"));
     for (const auto& field : header.items()) {
-      if (field.key() != "key" && field.key() != "value" && field.key() != "encoding")
+      if (!std::ranges::contains(kHeaderFields, field.key()))
         return problem(
             not_a_record("a header has no field " + inspect::describe_json(field.key())));
     }
-    auto value = get_bytes(header, "value", "encoding");
-    if (!value) return problem(std::move(value).error());
-    headers.emplace_back(header["key"].get<std::string>(), std::move(*value));
+    CLI_LET(name, get_bytes(header, "key", "key_encoding"));
+    CLI_LET(value, get_bytes(header, "value", "encoding"));
+    headers.emplace_back(std::move(name).value_or(""), std::move(value));
   }
   return headers;
 }
@@ -229,7 +231,7 @@ Answer<Record> record_from_json(std::string_view line, bool will_encode) {
 
 Shape record_shape() {
   const std::vector<Field> header = {
-      {"key", FieldType::kString, "name of the header"},
+      {"key", FieldType::kString, "name of the header; base64 when \"key_encoding\" says so"},
       {"value", FieldType::kString, "its value; base64 when \"encoding\" says so", true}};
   return {
       .fields = {{"topic", FieldType::kString, "name of the topic"},

@@ -51,8 +51,8 @@ bool are_whole(const std::vector<RecordHeader>& headers, const rd_kafka_message_
 
 }  // namespace
 
-Answer<void> RecordSource::fill_record(const std::string& topic, const rd_kafka_message_t& message,
-                                       Record& record) const {
+void RecordSource::fill_record(const std::string& topic, const rd_kafka_message_t& message,
+                               Record& record) const {
   rd_kafka_timestamp_type_t type{};
   record.topic = topic;
   record.partition = PartitionIndex(message.partition);
@@ -61,13 +61,21 @@ Answer<void> RecordSource::fill_record(const std::string& topic, const rd_kafka_
   record.key = bytes_or_null(message.key, message.key_len);
   record.value = bytes_or_null(message.payload, message.len);
   record.headers = headers_of(message);
-  if (!requires_whole_headers_ || are_whole(record.headers, message)) return {};
+  record.has_partial_headers = detects_partial_headers_ && !are_whole(record.headers, message);
+}
+
+Answer<void> check_whole_headers(const Record& record) {
+  if (!record.has_partial_headers) return {};
+  const std::int64_t offset = record.offset.value();
+  const std::int32_t partition = record.partition.value();
   return problem(
-      {ExitCode::kFailed, "INVALID_RECORD", topic,
+      {ExitCode::kFailed, "INVALID_RECORD", record.topic,
        fmt::format("cannot read the headers at offset {} of {}/{}: there are over 100,000, or a "
                    "name has a zero byte",
-                   message.offset, topic, message.partition),
-       "begin after that offset, or read the record with another client"});
+                   offset, record.topic, partition),
+       fmt::format(
+           "to leave it out, run with -p {0} --until {1}, and then with -p {0} --offset {2}",
+           partition, offset, offset + 1)});
 }
 
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,

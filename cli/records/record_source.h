@@ -35,25 +35,28 @@ class RecordSource {
   virtual void on_ends_reached() {}
   /// Returns what the user has to know of the records that were not read.
   std::vector<std::string> take_warnings() { return std::exchange(warnings_, {}); }
-  /// Makes next() fail at a record whose headers librdkafka does not return whole.
-  void require_whole_headers() { requires_whole_headers_ = true; }
+  /// Makes next() set Record::has_partial_headers, which takes time.
+  void detect_partial_headers() { detects_partial_headers_ = true; }
 
  protected:
-  Answer<void> fill_record(const std::string& topic, const rd_kafka_message_t& message,
-                           Record& record) const;
+  void fill_record(const std::string& topic, const rd_kafka_message_t& message,
+                   Record& record) const;
   void warn(std::optional<std::string> warning) {
     if (warning) warnings_.push_back(*std::move(warning));
   }
 
  private:
   std::vector<std::string> warnings_;  // a few for each partition
-  bool requires_whole_headers_ = false;
+  bool detects_partial_headers_ = false;
 };
 
 /// Reads at most `records_max` records, and fewer if they are large. Waits only for the first one.
 /// Returns the last event; `batch` is valid after a problem too.
 Answer<RecordSource::Event> read_batch(RecordSource& source, long long records_max, int wait_ms,
                                        std::vector<Record>& batch);
+
+/// For a record whose headers are about to be printed or copied.
+Answer<void> check_whole_headers(const Record& record);
 
 /// rd_configuration() for a consumer. `quick_end`: the caller waits for the ends of partitions.
 Answer<RdConfiguration> rd_reader_configuration(const Globals& globals, RdTrouble& trouble,

@@ -141,6 +141,16 @@ class CopyTest(RecordsTest):
                          self.copy(self.target, "-p", str(partition), check=False)):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(f"cannot read the headers at offset 1 of {self.source}/{partition}", done.stdout + done.stderr)
+            self.node.millrace("produce", self.source, "-p", str(partition), stdin="last\n")
+            self.copy(self.target, "-p", str(partition), "--until", "1")
+            self.copy(self.target, "-p", str(partition), "--offset", "2")
+        self.assertEqual([(value, len(headers)) for value, headers in self.read(self.target, ("value", "headers"))], [("v", 3), ("last", 0)] * 2)
+
+    def test_a_header_name_that_is_not_utf8_survives_an_import_and_an_export(self):
+        self.create_both(1)
+        headers = [{"key": "/w==", "key_encoding": "base64", "value": "x"}]
+        self.node.millrace("produce", self.source, "--format", "json", stdin=json.dumps({"value": "v", "headers": headers}))
+        self.assertEqual(self.read(self.source, ("headers",)), [(headers,)])
 
     def test_a_search_is_copied_and_continued(self):
         self.create_both(2)

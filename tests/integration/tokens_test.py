@@ -6,6 +6,7 @@ import concurrent.futures
 import contextlib
 import hashlib
 import hmac
+import importlib.util
 import json
 import os
 import pathlib
@@ -221,6 +222,23 @@ class TokenTest(unittest.TestCase):
             harness.wait_until(lambda: renew() or metric(node, "millrace_logins_total") >= logins + 5, "further authentications", 60, pause=0.5)
             node.millrace("produce", "t", *login, stdin="late\n")
             self.assertEqual(consumer.communicate(timeout=60)[0], "late\n")
+
+    def test_a_consumer_with_librdkafkas_login_notices_a_deleted_topic(self):
+        provider = IdentityProvider(self)
+        provider.start()
+        node = self.make_node(provider).start()
+        login = self.login_options(provider)
+        node.millrace("topic", "create", "t", *login)
+        node.millrace("produce", "t", *login, stdin="old\n")
+        # Debian 12 builds librdkafka without OIDC.
+        [library] = (pathlib.Path(importlib.util.find_spec("confluent_kafka").origin).parents[1] / "confluent_kafka.libs").glob("librdkafka*")
+        consume = ["env", f"LD_PRELOAD={library}", harness.BIN / "millrace", "-b", node.address, "consume", "t", *login,
+                   "-X", "sasl.oauthbearer.method=oidc"]
+        with subprocess.Popen(consume, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as consumer:
+            self.addCleanup(consumer.kill)
+            self.assertEqual(consumer.stdout.readline(), "old\n")
+            node.millrace("topic", "delete", "t", "--yes", *login)
+            self.assertIn("was deleted", consumer.communicate(timeout=60)[1])
 
     def start_with_the_manuals_issuers(self, settings):
         """Returns the node, its default issuer, and the issuers shop and staff. Their different keys have the same id."""

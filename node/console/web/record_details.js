@@ -35,7 +35,7 @@ function headerSection(record, whereWhole) {
   return (record.headers.length > 0 || isTruncated) && h('section.headers', {},
     h('h3', {}, 'Headers', h('span', {}, record.headers.length)),
     isTruncated && warning('The record has further headers.', whereWhole),
-    h('dl', {}, record.headers.map((header) => [h('dt', {}, userText(header.key)), h('dd', {}, inlineText(headerField(header), Infinity))])));
+    h('dl', {}, record.headers.map((header) => [h('dt', {}, userText(header.key_encoding ? `${header.key} (base64)` : header.key)), h('dd', {}, inlineText(headerField(header), Infinity))])));
 }
 
 /** Share groups, Kafka Connect, Kafka Streams and Spring name the original of a dead letter in its headers. */

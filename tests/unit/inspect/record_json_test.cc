@@ -19,7 +19,7 @@ TEST_CASE("a record's JSON has the decoded text, or the raw bytes and the reason
           R"({"topic":"t","partition":1,"offset":2,"timestamp":3,"key":"/w==",)"
           R"("key_encoding":"base64","key_schema":{"id":7,"type":null},"key_error":"why",)"
           R"("value":[123456789012345678901234],"value_schema":{"id":8,"type":"JSON"},)"
-          R"("headers":[{"key":"h?","value":null}]})"
+          R"("headers":[{"key":"aP8=","key_encoding":"base64","value":null}]})"
           "\n");
 }
 
