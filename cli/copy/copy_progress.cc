@@ -10,6 +10,11 @@ namespace {
 constexpr const char* kCopyFormatField = "millrace_copy";
 constexpr int kCopyFormat = 1;
 
+/// nlohmann's own comparison takes the largest unsigned numbers for negative ones.
+bool is_number_up_to(const nlohmann::json& value, std::uint64_t max) {
+  return value.is_number_unsigned() && value.get<std::uint64_t>() <= max;
+}
+
 }  // namespace
 
 std::optional<CopyProgress> CopyProgress::parse(std::int64_t offset, const std::string& metadata) {
@@ -22,11 +27,10 @@ std::optional<CopyProgress> CopyProgress::parse(std::int64_t offset, const std::
   if (json["since"].is_number_integer())
     progress.plan.since = TimestampMs(json["since"].get<std::int64_t>());
   progress.plan.identity = web::string_member(json, "identity");
-  if (!json["partitions"].is_number_unsigned() || json["partitions"] > INT32_MAX)
-    return std::nullopt;
+  if (!is_number_up_to(json["partitions"], INT32_MAX)) return std::nullopt;
   progress.plan.partition_count = json["partitions"].get<std::int32_t>();
   for (const auto& each : json["behind"].items()) {
-    if (!each.value().is_number_unsigned()) return std::nullopt;
+    if (!is_number_up_to(each.value(), INT64_MAX)) return std::nullopt;
     progress.behind_[each.key()] = each.value().get<std::int64_t>();
   }
   return progress;

@@ -32,6 +32,8 @@ millrace_fuzzer(fuzz_scan_codec scan_codec_fuzz.cc ${top}/node/console/records/s
   RUNS 10000 DEPS millrace_inspect millrace_console_proto absl::strings)
 millrace_fuzzer(fuzz_yaml_tree yaml_tree_fuzz.cc ${top}/cli/apply/yaml_tree.cc ${top}/cli/text/nearest.cc
   RUNS 5000 DEPS millrace_base millrace::yaml absl::strings)
+millrace_fuzzer(fuzz_topic_copy topic_copy_fuzz.cc ${top}/cli/copy/copy_progress.cc ${top}/cli/copy/dead_letter.cc
+  RUNS 10000 DEPS millrace_inspect millrace_web absl::strings)
 millrace_fuzzer(fuzz_share_snapshot share_snapshot_fuzz.cc ${top}/broker/share/share_snapshot.cc ${top}/broker/share/share_window.cc
   RUNS 20000 DEPS millrace_kafka millrace_storage)
 set(streams ${top}/broker/groups/streams)
