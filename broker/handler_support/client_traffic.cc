@@ -50,8 +50,8 @@ void count_fetched_bytes(HandlerContext& context, const Call& call, const std::s
   }
   ZoneTraffic traffic = crossing_bytes(racks, consumer.rack, ZoneBytes::kFetch, bytes);
   if (consumer.supports_read_replicas && !consumer.may_be_redirected) {
-    traffic[consumer.is_known_client ? ZoneBytes::kFetchOfKnownClients
-                                     : ZoneBytes::kFetchOfOtherClients] =
+    traffic[consumer.is_safe_to_redirect ? ZoneBytes::kFetchOfKnownClients
+                                         : ZoneBytes::kFetchOfOtherClients] =
         traffic[ZoneBytes::kFetch];
   }
   add_client_traffic(context, call, topic, traffic);

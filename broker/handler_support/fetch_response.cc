@@ -93,16 +93,17 @@ class FetchResponseBuilder {
 
   void set_error_or_hint(PartitionData& data, FetchSlot& slot, KafkaError error) {
     const MetadataView& metadata = context_.metadata();
-    const OldEpochResponse response =
-        takes_hints_without_error()
-            ? respond_to_old_epoch(metadata, slot, error, context_.now().mono)
-            : OldEpochResponse::kError;
-    if (response == OldEpochResponse::kNothing) {
-      built_.awaits_new_epoch = true;
-      return;
+    switch (consumer_.gets_hint_without_error
+                ? respond_to_old_epoch(metadata, slot, error, context_.now().mono)
+                : OldEpochResponse::kErrorAndHint) {
+      case OldEpochResponse::kErrorAndHint:
+        return set_error(data, slot, error);
+      case OldEpochResponse::kHintOnly:
+        return name_leader(metadata, call_, kFetchHints, slot.id, data,
+                           built_.response.node_endpoints);
+      case OldEpochResponse::kEmpty:
+        built_.awaits_new_epoch = true;
     }
-    set_error(data, slot, error);
-    if (response == OldEpochResponse::kHintOnly) data.error_code = KafkaError::kNone;
   }
 
   void set_error(PartitionData& data, const FetchSlot& slot, KafkaError error) {
@@ -118,16 +119,10 @@ class FetchResponseBuilder {
     if (has_to_ask_elsewhere(metadata, slot.id, error)) built_.has_to_ask_elsewhere = true;
     if (is_rejected_by_follower(metadata, slot, error)) {
       built_.is_rejected_by_follower = true;
-      if (consumer_.can_miss_leader)
+      if (consumer_.can_miss_promotion)
         data.preferred_read_replica = leader_to_return_to(metadata, slot);
     }
     add_leader_hint(metadata, call_, kFetchHints, slot.id, data, built_.response.node_endpoints);
-  }
-
-  /// librdkafka ignores a hint without endpoints. Only a session that is kept can limit the time.
-  [[nodiscard]] bool takes_hints_without_error() const {
-    return consumer_.can_miss_leader && consumer_.may_be_redirected &&
-           call_.version >= kFetchHints.endpoints && context_.fetch_sessions().is_kept(session_);
   }
 
   TopicCounters& counters_of(const SessionTopic& topic) {

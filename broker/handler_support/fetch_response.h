@@ -19,7 +19,7 @@ struct BuiltFetchResponse {
   std::size_t record_bytes = 0;
   bool has_to_ask_elsewhere = false;     // for a partition; see that function
   bool is_rejected_by_follower = false;  // the same
-  bool awaits_new_epoch = false;         // see OldEpochResponse::kNothing
+  bool awaits_new_epoch = false;         // see OldEpochResponse::kEmpty
 };
 
 /// Builds the response from `reads`, whose records it takes, and from the session's idle slots.

@@ -45,10 +45,10 @@ inline constexpr HintVersions kFetchHints{12, 16};
 /// Fills a partition's current_leader, and adds the leader's endpoint to `endpoints` once. This is
 /// a template because Produce and Fetch responses have the same fields in different types.
 template <class PartitionAnswer, class NodeEndpoint>
-void add_leader_hint(const MetadataView& metadata, const Call& call, HintVersions versions,
-                     const TopicPartitionId& id, PartitionAnswer& answer,
-                     std::vector<NodeEndpoint>& endpoints) {
-  if (!deserves_leader_hint(answer.error_code) || call.version < versions.leader) return;
+void name_leader(const MetadataView& metadata, const Call& call, HintVersions versions,
+                 const TopicPartitionId& id, PartitionAnswer& answer,
+                 std::vector<NodeEndpoint>& endpoints) {
+  if (call.version < versions.leader) return;
   const controller::Partition* const state = metadata.image().partition(id);
   // A hint without a leader tells a client nothing, and librdkafka crashes on one in a Fetch
   // response that also has a hint with a leader.
@@ -65,6 +65,15 @@ void add_leader_hint(const MetadataView& metadata, const Call& call, HintVersion
   endpoint.port = at->port;
   const std::string& rack = metadata.image().broker(state->leader)->rack;
   if (!rack.empty()) endpoint.rack = rack;
+}
+
+/// Calls name_leader() if the partition's error deserves it.
+template <class PartitionAnswer, class NodeEndpoint>
+void add_leader_hint(const MetadataView& metadata, const Call& call, HintVersions versions,
+                     const TopicPartitionId& id, PartitionAnswer& answer,
+                     std::vector<NodeEndpoint>& endpoints) {
+  if (deserves_leader_hint(answer.error_code))
+    name_leader(metadata, call, versions, id, answer, endpoints);
 }
 
 }  // namespace millrace::broker

@@ -30,7 +30,7 @@ NodeId replica_in_rack(const MetadataView& metadata, const Call& call, const std
 }  // namespace
 
 ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
-                                 const std::string& client_rack) {
+                                 const std::string& client_rack, const FetchSession& session) {
   constexpr std::int16_t kFirstWithReadReplica = 11;
   const Racks& racks = context.metadata().racks();
   const auto& [name, version] = context.clients().software(call.id.connection);
@@ -43,13 +43,19 @@ ConsumerLocation locate_consumer(HandlerContext& context, const Call& call,
   }
   consumer.is_known_client =
       consumer.supports_read_replicas && recovers_from_lost_follower(name, version);
+  consumer.can_miss_promotion = consumer.may_read_follower() && can_miss_promoted_follower(name);
+  // librdkafka ignores a hint without endpoints. Only a session that is kept can limit the time.
+  const bool takes_hint = consumer.can_miss_promotion && call.version >= kFetchHints.endpoints &&
+                          context.fetch_sessions().is_kept(session);
+  consumer.is_safe_to_redirect =
+      consumer.is_known_client && (!consumer.can_miss_promotion || takes_hint);
   consumer.may_be_redirected =
       (is_rack_of_node && racks.has_selector) ||
-      (consumer.is_known_client && racks.redirects_known_clients && !consumer.rack.empty());
+      (consumer.is_safe_to_redirect && racks.redirects_known_clients && !consumer.rack.empty());
   consumer.is_redirected_unasked =
       consumer.may_be_redirected && !(is_rack_of_node && racks.has_selector);
   consumer.needs_disconnect = consumer.may_read_follower() && stays_with_rejecting_follower(name);
-  consumer.can_miss_leader = consumer.may_read_follower() && can_miss_promoted_follower(name);
+  consumer.gets_hint_without_error = takes_hint && consumer.may_be_redirected;
   return consumer;
 }
 
@@ -87,13 +93,13 @@ OldEpochResponse respond_to_old_epoch(const MetadataView& metadata, FetchSlot& s
   if (!deserves_leader_hint(error) || state == nullptr || state->leader != metadata.self() ||
       known == kNoLeaderEpoch || known >= state->leader_epoch ||
       has_to_ask_elsewhere(metadata, slot.id, error))
-    return OldEpochResponse::kError;
+    return OldEpochResponse::kErrorAndHint;
   if (std::exchange(slot.hinted_for, known) != known) {
     slot.hinted_at = now;
     return OldEpochResponse::kHintOnly;
   }
-  return now - slot.hinted_at < kLeaderHintTime ? OldEpochResponse::kNothing
-                                                : OldEpochResponse::kError;
+  return now - slot.hinted_at < kLeaderHintTime ? OldEpochResponse::kEmpty
+                                                : OldEpochResponse::kErrorAndHint;
 }
 
 NodeId leader_to_return_to(const MetadataView& metadata, const FetchSlot& slot) {

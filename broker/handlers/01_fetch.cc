@@ -32,8 +32,8 @@ std::size_t bytes_with_records(const PartitionFetchResult& part) {
   return part.has_only_empty_batch ? 0 : part.records.size();
 }
 
-/// The response of a fetch that may not wait for records. Encoded, it takes far less memory than
-/// the fetch.
+/// An empty response that is held back, so that its consumer does not fetch again at once. Encoded,
+/// it takes far less memory than the fetch.
 class DelayedFetchResponse final : public PendingRequest {
  public:
   DelayedFetchResponse(const Call& call, const FetchResponse& response, bool closes_connection)
@@ -81,7 +81,7 @@ class PendingFetch final : public PendingRequest {
         is_above_quota_(fetch.bytes_max == 0),
         has_small_client_limit_(std::cmp_less_equal(fetch.request.max_bytes, kFetchResponseBytes)),
         read_committed_(fetch.request.isolation_level == kReadCommitted),
-        consumer_(locate_consumer(context, call_, fetch.request.rack_id)) {}
+        consumer_(locate_consumer(context, call_, fetch.request.rack_id, session_)) {}
 
   /// Returns true if the fetch has replied already.
   bool start(HandlerContext& context) {
@@ -336,8 +336,8 @@ class PendingFetch final : public PendingRequest {
     context.counters().waiting_fetch_partitions -= session_.size();
   }
 
-  /// Returns true. A response that `is_early` is delayed, or its consumer would fetch again at
-  /// once.
+  /// Returns true. A response without records is delayed if it `is_early`, or if its consumer has
+  /// yet to find the leader or its new epoch.
   bool reply(HandlerContext& context, bool is_early = false) {
     const BuiltFetchResponse built =
         build_fetch_response(context, call_, consumer_, scope_, reads_);

@@ -25,6 +25,13 @@ TEST_CASE("known clients: the name and the version decide") {
   REQUIRE(recovers_from_lost_follower(name, version) == recovers);
 }
 
+TEST_CASE("known clients: only librdkafka, under any name, can miss a promoted follower") {
+  for (const char* name : {"librdkafka", "confluent-kafka-go", "millrace-consume"})
+    REQUIRE(can_miss_promoted_follower(name));
+  for (const char* name : {"apache-kafka-java", "kgo", "millrace"})
+    REQUIRE_FALSE(can_miss_promoted_follower(name));
+}
+
 }  // namespace
 
 }  // namespace millrace::broker

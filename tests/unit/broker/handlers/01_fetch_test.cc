@@ -1,7 +1,7 @@
 #include "broker/handlers/01_fetch.h"
 
 #include "broker/limits.h"
-#include "proto/kafka/messages/api_versions.h"
+#include "tests/support/broker_harness/replicas.h"
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
 
@@ -50,77 +50,6 @@ TEST_CASE("fetch: every served version") {
     REQUIRE(sim::batches_in(data.records).at(0).record_count == 3);
     REQUIRE(data.preferred_read_replica == kNoNode);
   }
-}
-
-namespace {
-
-/// Two more brokers, in racks of their own, that are in sync with partition 0 of "t".
-void add_replicas(BrokerHarness& broker, NodeId leader) {
-  controller::MetadataTransaction records;
-  const auto self = *broker.image().broker(NodeId(1));
-  for (const int number : {1, 2, 3}) {
-    controller::BrokerRecord record;
-    record.id = NodeId(number);
-    record.rack = "az-" + std::to_string(number);
-    record.endpoints = self.endpoints;
-    record.incarnation = IncarnationId(Uuid({static_cast<std::uint8_t>(number)}));
-    record.directory = DirectoryId(Uuid({static_cast<std::uint8_t>(number)}));
-    records.push_back(record);
-    records.push_back(controller::BrokerFenceRecord{NodeId(number), false});
-  }
-  const auto& topic = broker.topic("t");
-  auto state = topic.partitions[0];
-  state.replicas = {NodeId(1), NodeId(2), NodeId(3)};
-  state.isr = {NodeId(1), NodeId(2)};
-  state.directories.resize(3);
-  if (state.leader != leader) state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
-  state.leader = leader;
-  state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
-  records.push_back(controller::PartitionRecord{{topic.id, PartitionIndex(0)}, state});
-  broker.commit(std::move(records));
-}
-
-FetchResponse::PartitionData fetch_in(BrokerHarness& broker, TopicId id, const std::string& rack) {
-  FetchRequest request = fetch_request({{.id = id}}, 13);
-  request.rack_id = rack;
-  request.max_wait_ms = 0;
-  return broker.ask<FetchResponse>(13, request).responses.at(0).partitions.at(0);
-}
-
-}  // namespace
-
-TEST_CASE("fetch: the leader names the in-sync replica in the client's rack (KIP-392)") {
-  BrokerHarness broker(
-      {.settings = {{"replica.selector.class",
-                     "org.apache.kafka.common.replica.RackAwareReplicaSelector"}}});
-  const TopicId id = broker.create_topic("t");
-  produce(broker, {.id = id}, {.records = 3});
-  add_replicas(broker, NodeId(1));
-  broker.disk().has_page_cache = false;
-  const auto near = fetch_in(broker, id, "az-2");
-  REQUIRE(broker.completed_cold_reads == 0);
-  REQUIRE(near.error_code == KafkaError::kNone);
-  REQUIRE(near.preferred_read_replica == NodeId(2));
-  REQUIRE(near.records->empty());
-  // 3 is not in sync, nobody is in az-9, and 1 is the leader's own.
-  for (const std::string rack : {"az-3", "az-9", "az-1", ""}) {
-    CAPTURE(rack);
-    const auto here = fetch_in(broker, id, rack);
-    REQUIRE(here.preferred_read_replica == kNoNode);
-    REQUIRE_FALSE(here.records->empty());
-  }
-}
-
-TEST_CASE("fetch: an in-sync follower answers clients that say where they are, and nobody else") {
-  BrokerHarness broker;
-  const TopicId id = broker.create_topic("t");
-  produce(broker, {.id = id}, {.records = 3});
-  add_replicas(broker, NodeId(2));
-  const auto near = fetch_in(broker, id, "az-1");
-  REQUIRE(near.error_code == KafkaError::kNone);
-  REQUIRE(near.preferred_read_replica == kNoNode);
-  REQUIRE_FALSE(near.records->empty());
-  REQUIRE(fetch_in(broker, id, "").error_code == KafkaError::kNotLeaderOrFollower);
 }
 
 TEST_CASE("fetch: waits for min.bytes, and no longer than max.wait") {
@@ -209,7 +138,7 @@ TEST_CASE("fetch: one that waits hears that its topic is gone, or its client") {
 TEST_CASE("fetch: a leader without the lease waits for a renewal within the fetch's max wait") {
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
-  add_replicas(broker, NodeId(1));
+  sim::add_replicas(broker, NodeId(1));
   controller::Partition state = broker.topic("t").partitions[0];
   state.min_isr = 2;  // so that the silent follower stays in the ISR
   state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
@@ -571,139 +500,6 @@ TEST_CASE("fetch: Kafka's followers are turned away") {
     REQUIRE(response.error_code == KafkaError::kClusterAuthorizationFailed);
     REQUIRE(bytes_of(response) == 0);
   }
-}
-
-void identify_as(BrokerHarness& broker, const std::string& software, const std::string& address) {
-  kafka::ApiVersionsRequest request;
-  request.client_software_name = software;
-  request.client_software_version = "4.4.0";
-  broker.ask<kafka::ApiVersionsResponse>(3, request);
-  broker.context(broker.connection_of(0)).client_host = address;
-}
-
-TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins") {
-  const auto [software, address, rack, level, replica] =
-      GENERATE(table<std::string, std::string, std::string, std::int16_t, int>(
-          {{"apache-kafka-java", "10.2.0.1", "", 5, 2},
-           {"apache-kafka-java", "10.2.0.1", "", 4, -1},
-           {"apache-kafka-java", "10.2.0.1", "az-1", 5, -1},
-           {"apache-kafka-java", "10.9.0.1", "az-2", 5, 2},
-           {"apache-kafka-java", "10.9.0.1", "", 5, -1},
-           {"apache-kafka-java", "10.2.0.1", "misspelt", 5, 2},
-           {"aiokafka", "10.2.0.1", "", 5, -1}}));
-  BrokerHarness broker(
-      {.settings = {{"millrace.client.racks", "10.2.0.0/16=az-2,10.7.0.0/16=az-7"}},
-       .older_version = level});
-  const TopicId id = broker.create_topic("t");
-  add_replicas(broker, NodeId(1));
-  identify_as(broker, software, address);
-  REQUIRE(fetch_in(broker, id, rack).preferred_read_replica == NodeId(replica));
-  REQUIRE(broker.shard(0).node_condition().unknown_racks == std::vector<std::string>{"az-7"});
-}
-
-TEST_CASE("fetch: a follower leaves range errors to the leader if client.rack has not chosen it") {
-  BrokerHarness broker({.settings = {{"millrace.client.racks", "10.1.0.0/16=az-1"}}});
-  const TopicId id = broker.create_topic("t");
-  produce(broker, {.id = id}, {.records = 3});
-  add_replicas(broker, NodeId(2));
-  identify_as(broker, "apache-kafka-java", "10.1.0.1");
-  for (const auto& [offset, error] :
-       {std::pair(0, KafkaError::kNone), {9, KafkaError::kNotLeaderOrFollower}}) {
-    FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
-    request.rack_id = "misspelt";
-    request.topics[0].partitions[0].current_leader_epoch =
-        broker.topic("t").partitions[0].leader_epoch;
-    REQUIRE(broker.ask<FetchResponse>(13, request).responses.at(0).partitions.at(0).error_code ==
-            error);
-  }
-}
-
-TEST_CASE("fetch: a follower without the subnet map serves a redirected client") {
-  BrokerHarness broker;
-  const TopicId id = broker.create_topic("t");
-  produce(broker, {.id = id}, {.records = 3});
-  add_replicas(broker, NodeId(2));
-  identify_as(broker, "apache-kafka-java", "10.1.0.1");
-  const LeaderEpoch current = broker.topic("t").partitions[0].leader_epoch;
-  const auto error_at = [&](std::int64_t offset, LeaderEpoch epoch) {
-    FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
-    request.topics[0].partitions[0].current_leader_epoch = epoch;
-    return broker.ask<FetchResponse>(13, request).responses.at(0).partitions.at(0).error_code;
-  };
-  REQUIRE(error_at(0, current) == KafkaError::kNone);
-  REQUIRE(error_at(0, kNoLeaderEpoch) == KafkaError::kNotLeaderOrFollower);
-  REQUIRE(error_at(9, current) == KafkaError::kNotLeaderOrFollower);
-  identify_as(broker, "kgo", "10.1.0.1");
-  REQUIRE(error_at(0, current) == KafkaError::kNone);
-  FetchRequest beyond = fetch_request({{.id = id, .offset = 9}}, 13);
-  beyond.topics[0].partitions[0].current_leader_epoch = current;
-  const RequestId sent = broker.send(broker.connection_of(0), 13, beyond);
-  broker.settle();
-  REQUIRE(broker.take_reply(sent).value().kind == Reply::Kind::kClose);
-}
-
-FetchRequest request_with_epoch(const FetchFrom& from, LeaderEpoch epoch, std::int16_t version) {
-  FetchRequest request = fetch_request({from}, version);
-  request.max_wait_ms = 500;
-  request.min_bytes = 1;
-  request.topics[0].partitions[0].current_leader_epoch = epoch;
-  return request;
-}
-
-FetchResponse::PartitionData fetch_with_epoch(BrokerHarness& broker, const FetchFrom& from,
-                                              LeaderEpoch epoch, std::int16_t version = 16) {
-  const auto response =
-      broker.ask<FetchResponse>(version, request_with_epoch(from, epoch, version));
-  return response.responses.at(0).partitions.at(0);
-}
-
-TEST_CASE("fetch: a promoted follower keeps librdkafka with a hint that has no error") {
-  const auto [software, address, version, error] =
-      GENERATE(table<std::string, std::string, std::int16_t, KafkaError>(
-          {{"librdkafka", "10.1.0.1", 16, KafkaError::kNone},
-           {"librdkafka", "10.1.0.1", 15, KafkaError::kFencedLeaderEpoch},
-           {"librdkafka", "10.9.0.1", 16, KafkaError::kFencedLeaderEpoch},
-           {"apache-kafka-java", "10.1.0.1", 16, KafkaError::kFencedLeaderEpoch}}));
-  BrokerHarness broker({.settings = {{"millrace.client.racks", "10.1.0.0/16=az-1"}}});
-  const TopicId id = broker.create_topic("t");
-  produce(broker, {.id = id}, {.records = 3});
-  add_replicas(broker, NodeId(2));
-  identify_as(broker, software, address);
-  const LeaderEpoch old = broker.topic("t").partitions[0].leader_epoch;
-  add_replicas(broker, NodeId(1));
-  const auto first = fetch_with_epoch(broker, {.id = id}, old, version);
-  REQUIRE(first.error_code == error);
-  REQUIRE(first.current_leader.leader_id == NodeId(1));
-  REQUIRE(first.current_leader.leader_epoch > old);
-  REQUIRE(first.records->empty());
-  if (error != KafkaError::kNone) return;
-
-  const RequestId again =
-      broker.send(broker.connection_of(0), version, request_with_epoch({.id = id}, old, version));
-  broker.settle();
-  REQUIRE_FALSE(broker.take_reply(again));
-  broker.pass(kLeaderHintFetchDelay);
-  const auto repeated =
-      broker.response_to<FetchResponse>(again, version).responses.at(0).partitions.at(0);
-  REQUIRE(repeated.error_code == KafkaError::kNone);
-  REQUIRE(repeated.current_leader.leader_id == kNoNode);
-  REQUIRE(repeated.records->empty());
-
-  broker.pass(kLeaderHintTime);
-  REQUIRE(fetch_with_epoch(broker, {.id = id}, old).error_code == KafkaError::kFencedLeaderEpoch);
-}
-
-TEST_CASE("fetch: a follower that rejects librdkafka also redirects it to the leader") {
-  const auto [software, replica] =
-      GENERATE(table<std::string, int>({{"librdkafka", 2}, {"apache-kafka-java", -1}}));
-  BrokerHarness broker;
-  const TopicId id = broker.create_topic("t");
-  add_replicas(broker, NodeId(2));
-  identify_as(broker, software, "10.1.0.1");
-  const auto data = fetch_with_epoch(broker, {.id = id, .offset = 9},
-                                     broker.topic("t").partitions[0].leader_epoch);
-  REQUIRE(data.error_code == KafkaError::kNotLeaderOrFollower);
-  REQUIRE(data.preferred_read_replica == NodeId(replica));
 }
 
 }  // namespace
