@@ -11,6 +11,7 @@
 #include "cli/commands/partition_choice.h"
 #include "cli/local_problem.h"
 #include "cli/offline/machine.h"
+#include "cli/offline/segment_checksums.h"
 #include "cli/offline/segment_reader.h"
 #include "cli/records/batch_records.h"
 #include "cli/records/record_json.h"
@@ -127,6 +128,10 @@ class StorageDump {
 
  private:
   void dump_segment(const std::string& file) {
+    // Read first, so that a running node has written the batches of all these checksums.
+    auto checksums = SegmentChecksums::read(file);
+    if (!checksums) problems_.push_back(local_problem(checksums.error(), file));
+    checksums_ = std::move(checksums).value_or(SegmentChecksums());
     auto reader = SegmentReader::open(file);
     if (!reader) return problems_.push_back(local_problem(reader.error(), file));
     if (!is_json()) context_.io().out << file << "\n";
@@ -136,7 +141,12 @@ class StorageDump {
       if (!batch)
         return report(file, reader->position(), batch.error().message,
                       "the rest of this file is not shown; a running node may be writing there");
-      if (!*batch) return;
+      if (!*batch) {
+        if (end < until_ && checksums_.has_batch_from(reader->position()))
+          report(file, reader->position(), "the file ends, but its .sum file has further batches",
+                 "they are lost, unless a running node has just truncated or compacted the log");
+        return;
+      }
       if (const Offset first = (*batch)->header.base_offset; first < end) {
         report(file, reader->position(),
                fmt::format("a batch begins at offset {}, before {}", first.value(), end.value()),
@@ -159,6 +169,12 @@ class StorageDump {
         Json& json = item["records"].emplace_back(record_json(copy_of("", {}, record)));
         for (const char* name : {"topic", "partition"}) json.erase(name);
       });
+    }
+    if (read && !checksums_.accepts(batch.bytes, position)) {
+      item["error"] = "the batch does not match its checksum in the .sum file";
+      report(file, position, item["error"],
+             "its offset or epoch is corrupt, a batch before it is missing, or the directory has "
+             "another partition's number");
     }
     if (!read) {
       item["error"] = read.error().message;
@@ -185,6 +201,7 @@ class StorageDump {
   Context& context_;
   const Offset from_;
   const Offset until_;
+  SegmentChecksums checksums_;  // of the segment that is being dumped
   std::vector<Problem> problems_;
 };
 

@@ -5,6 +5,7 @@ import contextlib
 import json
 import os
 import pty
+import shutil
 import subprocess
 import unittest
 
@@ -160,6 +161,19 @@ class DailyTest(harness.NodeTest):
         output = self.run_command(f"storage dump {copy}", code=1)
         for text in ("does not match its CRC", 'key="k" value="open"', "the file ends after"):
             self.assertIn(text, output)
+
+    def test_storage_dump_finds_what_the_crc_does_not_cover(self):
+        self.node.millrace("produce", self.topic, stdin="last\n")
+        self.node.stop()  # which writes all checksums
+        copy = shutil.copytree(self.node.data / f"{self.topic}-0", self.node.directory / "copy-0")
+        self.node.start()
+        *_, before, last = (batch["position"] for batch in harness.json_lines(self.run_command(f"storage dump {copy} -o json")))
+        segment = copy / f"{0:020}.log"
+        whole = segment.read_bytes()
+        for changed, text in ((whole[:last] + (1000).to_bytes(8) + whole[last + 8:], "does not match its checksum"),
+                              (whole[:before] + whole[last:], "does not match its checksum"), (whole[:last], "has further batches")):
+            segment.write_bytes(changed)
+            self.assertIn(text, self.run_command(f"storage dump {copy}", code=1))
 
 
 if __name__ == "__main__":
