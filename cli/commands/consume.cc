@@ -243,7 +243,7 @@ Answer<void> print_records(Context& context) {
                                                         ? RecordSelector::Skipping::kUnlessRetriable
                                                         : RecordSelector::Skipping::kAll));
   CLI_LET(consumer, open_consumer(context, limit));
-  if (writer.prints_headers()) consumer->detect_partial_headers();
+  if (writer.prints_headers() || selector.searches_headers()) consumer->detect_partial_headers();
   const auto done = copy_records(context, limit, *consumer, selector, writer);
   selector.finish();
   print_warnings(context, *consumer);

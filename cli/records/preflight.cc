@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <ostream>
 #include <set>
 #include <thread>
 
@@ -11,6 +12,7 @@
 #include "cli/commands/topic_choice.h"
 #include "cli/commands/topic_configs.h"
 #include "cli/commands/topic_items.h"
+#include "cli/output/table.h"
 #include "cli/records/property_names.h"
 #include "cli/records/rdkafka.h"
 
@@ -124,9 +126,13 @@ Answer<std::optional<TopicMonitor>> monitor_of(Context& context, const std::stri
   const auto client = context.client();
   auto monitor = client ? TopicMonitor::create(**client, topic) : problem(client.error());
   if (monitor) return *std::move(monitor);
-  // The command's own client lacks some of those logins.
-  if (is_login_of_librdkafka(context.globals().properties)) return std::nullopt;
-  return problem(std::move(monitor).error());
+  if (!is_login_of_librdkafka(context.globals().properties))
+    return problem(std::move(monitor).error());
+  context.io().err << fmt::format(
+      "warning: if topic {} is deleted meanwhile, the command will not notice, because only "
+      "librdkafka may have this login: {}\n",
+      topic, printable(monitor.error().message));
+  return std::nullopt;
 }
 
 Answer<std::int32_t> count_partitions(Context& context, const std::string& topic) {

@@ -16,7 +16,7 @@ namespace millrace::cli {
 Answer<void> check_topic_is_usable(Context& context, const std::string& topic,
                                    const std::vector<long long>& partitions);
 
-/// Nothing for logins that the own client does not speak.
+/// Warns and returns nothing if the own client fails with one of librdkafka's logins.
 Answer<std::optional<TopicMonitor>> monitor_of(Context& context, const std::string& topic);
 Answer<std::int32_t> count_partitions(Context& context, const std::string& topic);
 

@@ -5,6 +5,7 @@
 #include <ostream>
 
 #include "cli/output/table.h"
+#include "cli/records/record_source.h"
 #include "cli/records/selection_options.h"
 #include "cli/text/encoding.h"
 #include "inspect/wire_format.h"
@@ -78,6 +79,8 @@ Answer<bool> RecordSelector::select(std::span<Record> records,
       if (filter_.matches(record)) {
         has_match_ = true;
         if (!on_match(record)) return true;
+      } else if (has_pattern_ && record.has_partial_headers) {
+        CLI_TRY(check_whole_headers(record));
       } else if (decoder_ && skipping_ != Skipping::kAll) {
         CLI_TRY(check_was_searched(record, skipping_ == Skipping::kOnlySearched));
       } else if (!decoder_) {

@@ -29,6 +29,7 @@ class RecordSelector {
   /// problem.
   Answer<bool> select(std::span<Record> records,
                       const std::function<bool(const Record&)>& on_match);
+  [[nodiscard]] bool searches_headers() const { return has_pattern_; }
   /// Reports how many warnings were left out, and records that only a registry makes searchable.
   void finish();
 

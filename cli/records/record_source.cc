@@ -74,7 +74,8 @@ Answer<void> check_whole_headers(const Record& record) {
                    "name has a zero byte",
                    offset, record.topic, partition),
        fmt::format(
-           "to leave it out, run with -p {0} --until {1}, and then with -p {0} --offset {2}",
+           "to leave it out, run with -p {0} --until {1}, and then with -p {0} --offset {2}; "
+           "millrace group seek moves a group past it",
            partition, offset, offset + 1)});
 }
 

@@ -138,7 +138,8 @@ class CopyTest(RecordsTest):
             read = ("consume", self.source, "-p", str(partition), "-e")
             self.assertEqual(self.node.millrace(*read).stdout, "v\nv\n")
             for done in (self.node.millrace(*read, "-f", "%h", check=False), self.node.millrace(*read, "-o", "json", check=False),
-                         self.copy(self.target, "-p", str(partition), check=False)):
+                         self.node.millrace(*read, "--grep", "b", check=False), self.copy(self.target, "-p", str(partition), check=False),
+                         self.copy(self.target, "-p", str(partition), "--grep", "b", check=False)):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(f"cannot read the headers at offset 1 of {self.source}/{partition}", done.stdout + done.stderr)
             self.node.millrace("produce", self.source, "-p", str(partition), stdin="last\n")
