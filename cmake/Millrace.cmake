@@ -46,7 +46,7 @@ function(millrace_unity_source target group)
 endfunction()
 
 # millrace_unity(target [folders...]): compiles its files in groups of neighbours, unless MILLRACE_UNITY is off. Each of
-# the folders is a group of its own.
+# the folders is a group of its own; a+b is one group of two folders.
 # Protobuf's files stay alone: they save nothing, and their names clash. So do two codecs that say by a
 # neighbour's names what they mean, and the file with the version, which has definitions of its own.
 function(millrace_unity target)
@@ -58,8 +58,10 @@ function(millrace_unity target)
   list(FILTER sources INCLUDE REGEX "\\.cc$")
   list(FILTER sources EXCLUDE REGEX "(\\.pb|/command_codec|/decode_message|/base/version)\\.cc$")
   foreach(folder IN LISTS ARGN)
-    file(GLOB members ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cc)
-    string(REPLACE "/" "_" group ${folder})
+    string(REPLACE "+" ";" patterns ${folder})
+    list(TRANSFORM patterns REPLACE ".+" "${CMAKE_CURRENT_SOURCE_DIR}/\\0/*.cc")
+    file(GLOB members ${patterns})
+    string(MAKE_C_IDENTIFIER ${folder} group)
     millrace_unity_source(${target} ${group} ${members})
     list(REMOVE_ITEM sources ${members})
   endforeach()
@@ -75,6 +77,15 @@ function(millrace_unity target)
     # It takes the files of a group for headers, in which nothing may use what is local to a file.
     target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
   endif()
+endfunction()
+
+# millrace_group_optimisation(target level folders...): the release build's -O option for these groups of millrace_unity.
+function(millrace_group_optimisation target level)
+  foreach(folder IN LISTS ARGN)
+    string(MAKE_C_IDENTIFIER ${folder} group)
+    set_property(SOURCE ${CMAKE_CURRENT_BINARY_DIR}/${target}_unity_${group}.cc
+      APPEND PROPERTY COMPILE_OPTIONS $<$<CONFIG:RelWithDebInfo>:${level}>)
+  endforeach()
 endfunction()
 
 # millrace_unoptimised(target): for test code, whose optimisation takes longer than it saves. In the release

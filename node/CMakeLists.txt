@@ -11,12 +11,13 @@ millrace_unity(millrace_node_base)
 # metadata_log joins controller and storage and is also linked by tests/sim, so it is its own library.
 # The console compiles in groups of its own, so that a change there leaves the rest of the node alone.
 millrace_library(millrace_node
-  OWN_GROUPS console console/api console/records
+  OWN_GROUPS console+console/api console/records
   EXCLUDE aws log loops main metadata_log net peer replication s3 tls traffic
   DEPS millrace_base millrace_broker millrace_controller millrace_health millrace_inspect millrace_metadata_log millrace_node_base
        millrace_oauth millrace_peer millrace_replication millrace_s3 millrace_kv millrace_storage millrace_tls Threads::Threads
   PRIVATE_DEPS absl::flat_hash_map absl::flat_hash_set absl::strings fmt::fmt spdlog::spdlog Boost::boost CLI11::CLI11
                prometheus-cpp::core nlohmann_json::nlohmann_json millrace_console_proto)
+millrace_group_optimisation(millrace_node -O1 console+console/api)
 
 # The files of the console: node/console/web_files.h.
 file(GLOB web_names CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/console/web console/web/*)
