@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """The millrace command while nodes are paused or down."""
 
+import re
 import signal
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
-from harness.quorum_cluster import QuorumCluster
+from harness.quorum_cluster import QuorumCluster, offsets_partition_of
 from harness.securing import AUTHORIZER
 
 
@@ -52,13 +53,17 @@ class CommandOutagesTest(unittest.TestCase):
         self.cluster.lead(1)
         self.cluster.node(1).millrace("group", "seek", "readers", "t", "--to", "start")
         self.cluster.wait_for_replicas("__consumer_offsets")
-        self.cluster.node(1).millrace("partition", "move", "__consumer_offsets", "0", "--replicas", "2", "--wait", "1m")
+        # The copy's name has a hash of the topic's id. Without its own coordinator, it would time out before it lists the groups.
+        dry_run = "topic copy t --to-origin --dry-run"
+        copy = re.search(r"millrace-copy-\S+", self.cluster.node(1).millrace(*dry_run.split()).stderr)[0]
+        lost = (offsets_partition_of(copy, 3) + 1) % 3
+        self.cluster.node(1).millrace("partition", "move", "__consumer_offsets", str(lost), "--replicas", "2", "--wait", "1m")
         self.cluster.node(2).kill()
-        harness.wait_until(lambda: self.cluster.partitions("__consumer_offsets", self.cluster.node(1).address)[0]["leader_id"] != 2, "the fence")
+        harness.wait_until(lambda: self.cluster.partitions("__consumer_offsets", self.cluster.node(1).address)[lost]["leader_id"] != 2, "the fence")
         self.cluster.node(1).millrace("acl", "create", "--deny-principal", "ANONYMOUS", "--topic", "__consumer_offsets")
-        for line, done in run_side_by_side(self.cluster.node(1), ("group list", "group lag --all", "topic copy t --to-origin --dry-run")).items():
+        for line, done in run_side_by_side(self.cluster.node(1), ("group list", "group lag --all", dry_run)).items():
             with self.subTest(line):
-                self.assertEqual(done.returncode, 1)
+                self.assertEqual(done.returncode, 1, done.stderr)
                 self.assertIn("__consumer_offsets has no leader for 1 of its partitions", done.stderr)
 
     def test_health_blames_the_lost_quorum_and_not_the_survivor(self):

@@ -6,7 +6,6 @@ MILLRACE_STALLS=tuned leaves out the clients with default settings, which take m
 """
 
 import contextlib
-import functools
 import itertools
 import os
 import pathlib
@@ -19,6 +18,7 @@ import unittest
 import harness
 from harness import java_peers, namespaces, zone_network
 from harness.kafka_cluster import LOG4J
+from harness.quorum_cluster import offsets_partition_of
 from harness.zone_cluster import NODES, ZONES, ZoneCluster, ZoneNode, around, zone_of
 
 MODE = os.environ.get("MILLRACE_STALLS", "")
@@ -127,8 +127,7 @@ class StallsTest(unittest.TestCase):
     def group_coordinated_by(self, node):
         leaders = [row["leader_id"] for row in self.cluster.partitions("__consumer_offsets")]
         for name in itertools.islice(self.group_names, 1000):
-            java_hash = functools.reduce(lambda value, byte: (31 * value + byte) % 2**32, name.encode(), 0)
-            if java_hash < 2**31 and leaders[java_hash % len(leaders)] == node:
+            if leaders[offsets_partition_of(name, len(leaders))] == node:
                 return name
         raise AssertionError(f"node {node} coordinates no group")
 

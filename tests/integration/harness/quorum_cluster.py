@@ -1,5 +1,6 @@
 """A cluster of real nodes for the process tests, formed by the command as a user would."""
 
+import functools
 import json
 import pathlib
 import re
@@ -42,6 +43,11 @@ class QuorumNode(harness.Node):
     def leads_in_terms(self):
         """Terms in which this node said that it leads, from its log."""
         return [int(term) for term in re.findall(r"this node leads the metadata quorum.*?epoch[=\":]+(\d+)", self.log_text())]
+
+
+def offsets_partition_of(group, partition_count):
+    java_hash = functools.reduce(lambda value, byte: (31 * value + byte) % 2**32, group.encode(), 0)
+    return java_hash % 2**31 % partition_count
 
 
 def cluster_id_of(data):
