@@ -24,7 +24,7 @@ void add_replicas(BrokerHarness& broker, NodeId leader) {
   state.leader = leader;
   state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
   records.push_back(controller::PartitionRecord{{topic.id, PartitionIndex(0)}, state});
-  broker.commit(std::move(records));
+  broker.commit(records);
 }
 
 }  // namespace millrace::sim
