@@ -99,7 +99,7 @@ class FetchResponseBuilder {
       case OldEpochResponse::kErrorAndHint:
         return set_error(data, slot, error);
       case OldEpochResponse::kHintOnly:
-        return name_leader(metadata, call_, kFetchHints, slot.id, data,
+        return set_current_leader(metadata, call_, kFetchHints, slot.id, data,
                            built_.response.node_endpoints);
       case OldEpochResponse::kEmpty:
         built_.awaits_new_epoch = true;

@@ -45,7 +45,7 @@ inline constexpr HintVersions kFetchHints{12, 16};
 /// Fills a partition's current_leader, and adds the leader's endpoint to `endpoints` once. This is
 /// a template because Produce and Fetch responses have the same fields in different types.
 template <class PartitionAnswer, class NodeEndpoint>
-void name_leader(const MetadataView& metadata, const Call& call, HintVersions versions,
+void set_current_leader(const MetadataView& metadata, const Call& call, HintVersions versions,
                  const TopicPartitionId& id, PartitionAnswer& answer,
                  std::vector<NodeEndpoint>& endpoints) {
   if (call.version < versions.leader) return;
@@ -67,13 +67,13 @@ void name_leader(const MetadataView& metadata, const Call& call, HintVersions ve
   if (!rack.empty()) endpoint.rack = rack;
 }
 
-/// Calls name_leader() if the partition's error deserves it.
+/// Calls set_current_leader() if the partition's error deserves it.
 template <class PartitionAnswer, class NodeEndpoint>
 void add_leader_hint(const MetadataView& metadata, const Call& call, HintVersions versions,
                      const TopicPartitionId& id, PartitionAnswer& answer,
                      std::vector<NodeEndpoint>& endpoints) {
   if (deserves_leader_hint(answer.error_code))
-    name_leader(metadata, call, versions, id, answer, endpoints);
+    set_current_leader(metadata, call, versions, id, answer, endpoints);
 }
 
 }  // namespace millrace::broker
