@@ -47,7 +47,8 @@ constexpr std::array kSavingSettings{
         "client.rack",
         [](const ZoneTraffic& topic) { return topic[ZoneBytes::kFetchOfOtherClients]; },
         "Upgrade the consumers that the subnet map does not redirect, or give them client.rack and "
-        "the nodes replica.selector.class; they may then stall while their follower is down."},
+        "the nodes replica.selector.class; they may then stall when their follower stops or "
+        "becomes the leader."},
     SavingSetting{
         "compression.type of producers", saved_by_producer_compression,
         "Set compression.type=zstd in the producers, with a linger.ms that fills their batches."},
