@@ -130,10 +130,10 @@ class StorageDump {
   void dump_segment(const std::string& file) {
     // Read first, so that a running node has written the batches of all these checksums.
     auto checksums = SegmentChecksums::read(file);
-    if (!checksums) problems_.push_back(local_problem(checksums.error(), file));
+    if (!checksums) report(local_problem(checksums.error(), file));
     checksums_ = std::move(checksums).value_or(SegmentChecksums());
     auto reader = SegmentReader::open(file);
-    if (!reader) return problems_.push_back(local_problem(reader.error(), file));
+    if (!reader) return report(local_problem(reader.error(), file));
     if (!is_json()) context_.io().out << file << "\n";
     Offset end(base_offset_of(file));
     while (context_.io().out.good()) {
@@ -170,16 +170,16 @@ class StorageDump {
         for (const char* name : {"topic", "partition"}) json.erase(name);
       });
     }
+    const char* hint = "millrace storage drop-damaged removes such batches";
     if (read && !checksums_.accepts(batch.bytes, position)) {
-      item["error"] = "the batch does not match its checksum in the .sum file";
-      report(file, position, item["error"],
-             "its offset or epoch is corrupt, a batch before it is missing, or the directory has "
-             "another partition's number");
+      read = fail(ErrorCode::kCorrupt, "the batch does not match its checksum in the .sum file");
+      hint =
+          "its offset or epoch is corrupt, a batch before it is missing, or the directory has "
+          "another partition's number; millrace storage drop-damaged checks a stopped node's log";
     }
     if (!read) {
       item["error"] = read.error().message;
-      report(file, position, read.error().message,
-             "millrace storage drop-damaged removes such batches");
+      report(file, position, read.error().message, hint);
     }
     std::ostream& out = context_.io().out;
     if (is_json()) {
@@ -192,9 +192,11 @@ class StorageDump {
 
   void report(const std::string& file, std::uint64_t position, const std::string& what,
               const char* hint) {
-    if (problems_.size() < kDumpProblemsMax)
-      problems_.push_back({ExitCode::kFailed, "CORRUPT", file,
-                           fmt::format("{}, at byte {}: {}", file, position, what), hint});
+    report({ExitCode::kFailed, "CORRUPT", file,
+            fmt::format("{}, at byte {}: {}", file, position, what), hint});
+  }
+  void report(Problem found) {
+    if (problems_.size() < kDumpProblemsMax) problems_.push_back(std::move(found));
   }
   [[nodiscard]] bool is_json() const { return context_.globals().output == OutputFormat::kJson; }
 
@@ -257,7 +259,9 @@ Command storage_dump_command() {
           "segments hold: also aborted and uncommitted records, "
           "but not those that are only in the bucket or, after a crash, only in the journal. It "
           "reports corruption, continues "
-          "where it can, and then exits with 1. With -o json it prints one batch a line.",
+          "where it can, and then exits with 1. It checks offsets only against a .sum file in a "
+          "directory named TOPIC-PARTITION, and takes a gap between segments for compaction. "
+          "With -o json it prints one batch a line.",
       .argument = {.name = "TOPIC PARTITION",
                    .text = "the partition; or only the path of its directory or of a .log file",
                    .min = 1,
