@@ -115,19 +115,22 @@ class NumberWriter(Application):
         require_delivery(error, record)
         self.delay.add(record)
 
+    def write(self, producer, partition, on_delivery):
+        topic, index = partition
+        producer.produce(topic, numbered_value(partition, self.ends[partition]), partition=index, on_delivery=on_delivery)
+        self.ends[partition] += 1
+
     def work(self):
         turns, codecs = itertools.cycle(sorted(list(self.ends) * BATCH_RECORDS)), itertools.cycle(CODECS)
         while not self.stopping.is_set():
             producer = Producer(self.client | {"enable.idempotence": True, "compression.type": next(codecs), "socket.timeout.ms": 15_000})
-            # A record that comes before the first connection waits for a timer of librdkafka, which would count as a stall.
-            with contextlib.suppress(KafkaException):
-                producer.list_topics(timeout=5)
+            # librdkafka asks for its connections and its producer id on timers, which would count as a stall.
+            self.write(producer, next(turns), require_delivery)
+            assert producer.flush(WAIT_SECONDS) == 0, "the first record is not acknowledged"
             is_alive = self.lasts(60)
             while is_alive():
                 for partition in itertools.islice(turns, self.records_per_second // 5):
-                    topic, index = partition
-                    producer.produce(topic, numbered_value(partition, self.ends[partition]), partition=index, on_delivery=self.on_delivery)
-                    self.ends[partition] += 1
+                    self.write(producer, partition, self.on_delivery)
                 producer.poll(0)
                 self.stopping.wait(0.2)
             assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
