@@ -100,7 +100,7 @@ class FetchResponseBuilder {
         return set_error(data, slot, error);
       case OldEpochResponse::kHintOnly:
         return set_current_leader(metadata, call_, kFetchHints, slot.id, data,
-                           built_.response.node_endpoints);
+                                  built_.response.node_endpoints);
       case OldEpochResponse::kEmpty:
         built_.awaits_new_epoch = true;
     }

@@ -46,8 +46,8 @@ inline constexpr HintVersions kFetchHints{12, 16};
 /// a template because Produce and Fetch responses have the same fields in different types.
 template <class PartitionAnswer, class NodeEndpoint>
 void set_current_leader(const MetadataView& metadata, const Call& call, HintVersions versions,
-                 const TopicPartitionId& id, PartitionAnswer& answer,
-                 std::vector<NodeEndpoint>& endpoints) {
+                        const TopicPartitionId& id, PartitionAnswer& answer,
+                        std::vector<NodeEndpoint>& endpoints) {
   if (call.version < versions.leader) return;
   const controller::Partition* const state = metadata.image().partition(id);
   // A hint without a leader tells a client nothing, and librdkafka crashes on one in a Fetch
