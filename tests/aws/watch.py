@@ -26,17 +26,20 @@ class Watch:
         self.thread.start()
         test.addCleanup(self.ends.set)
 
-    def _is_down(self, node):
+    def _is_down(self, node, was_down):
         """From the end of a process until the next one is ready."""
         instance = self.stack.instance(node)
         pid = instance and instance.node_pid()
         if pid and pid not in self.ready_pids and instance.serves():
             self.ready_pids.add(pid)
+            if not was_down:  # the whole restart fell between two samples
+                self.downtimes.append({node})
         return pid not in self.ready_pids
 
     def _sample(self):
+        down = {1, 2, 3}
         while not self.ends.wait(0.02):
-            down = {node for node in (1, 2, 3) if self._is_down(node)}
+            down = {node for node in (1, 2, 3) if self._is_down(node, node in down)}
             if [down] != self.downtimes[-1:]:
                 self.downtimes.append(down)
 
