@@ -170,7 +170,9 @@ class StorageDump {
         for (const char* name : {"topic", "partition"}) json.erase(name);
       });
     }
-    const char* hint = "millrace storage drop-damaged removes such batches";
+    const char* hint =
+        "a running node repairs it from another replica; without one, millrace storage "
+        "drop-damaged removes such batches";
     if (read && !checksums_.accepts(batch.bytes, position)) {
       read = fail(ErrorCode::kCorrupt, "the batch does not match its checksum in the .sum file");
       hint =
@@ -208,7 +210,10 @@ class StorageDump {
 };
 
 std::vector<Problem> dump_partition(Context& context) {
-  const auto path = dumped_path(context.invocation());
+  const Invocation& invocation = context.invocation();
+  if (invocation.integer("--from").value_or(0) > invocation.integer("--until").value_or(INT64_MAX))
+    return {usage_problem("--until", "--until is before --from", "exchange the two offsets")};
+  const auto path = dumped_path(invocation);
   const auto files = path ? dumped_segments(*path) : problem(path.error());
   return files ? StorageDump(context).run(*files) : std::vector{files.error()};
 }

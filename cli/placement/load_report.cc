@@ -51,7 +51,7 @@ std::vector<std::string> describe_load_change(const ClusterLoad& load,
                                               double dollars_per_gb) {
   const auto loads_after = controller::loads_of_nodes(load.hosts, after);
   std::vector<std::string> lines{
-      fmt::format("load before and after, by the last {}:",
+      fmt::format("load before and after, measured for at least {}:",
                   age_text(std::min<std::chrono::milliseconds>(load.measured_time, kLoadWindow)))};
   for (const auto& [id, before] : controller::loads_of_nodes(load.hosts, load.partitions)) {
     const controller::Load& then = loads_after.at(id);

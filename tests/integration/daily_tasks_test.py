@@ -154,6 +154,7 @@ class DailyTest(harness.NodeTest):
         batches = harness.json_lines(self.run_command(f"storage dump TOPIC 0 --log-dir {self.node.data} --from 4 -o json"))
         self.assertEqual({(batch["kind"], batch["compression"], *(record["value"] for record in batch["records"])) for batch in batches},
                          {("data", "none", "4"), ("transactional", "none", "open"), ("abort", "none"), ("data", "zstd", "z" * 500)})
+        self.assertIn("--until is before --from", self.run_command(f"storage dump TOPIC 0 --log-dir {self.node.data} --from 4 --until 3", code=2))
         copy = self.node.directory / "copy.log"
         segment = bytearray((self.node.data / f"{self.topic}-0" / f"{0:020}.log").read_bytes())
         segment[batches[1]["position"] - 1] ^= 1
