@@ -83,16 +83,6 @@ def remaining_suite(tests: list[Test], report: Report) -> Suite:
                  tsan=[test for test in tests if needs_tsan and test.has("threads")], has_lint=True)
 
 
-@dataclasses.dataclass(frozen=True)
-class TestStage:
-    """Tests that run when their build has ended."""
-
-    name: str
-    preset: str
-    tests: list[Test]
-    built: Future[bool]
-
-
 class SuiteRun:
     """Runs a suite on three threads.
 
@@ -107,18 +97,18 @@ class SuiteRun:
         self.timed_tests = [test for test in suite.release if test.has("timed")]
         self.computing_tests = [test for test in suite.release if not test.has("process", "timed")]
 
-    def build(self, name: str, preset: str, tests: list[Test]) -> bool:
-        return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), self.background.run))
+    def build(self, name: str, preset: str, tests: list[Test], runner: commands.Runner) -> bool:
+        return not tests or self.report.stage(name, lambda: commands.build(preset, ctest.programs_of(tests), runner))
 
-    def run_when_built(self, stage: TestStage, *, is_timed: bool = False) -> None:
-        if not stage.tests:
-            return
-        if not stage.built.result():
-            self.report.skip(stage.name, "the build failed")
-        elif is_timed:
-            self.report.stage(stage.name, lambda: ctest.run(self.report, stage.preset, stage.tests, commands.CORES))
-        else:
-            self.report.stage(stage.name, lambda: ctest.run_in_background(self.report, stage.preset, stage.tests, self.background))
+    def run_when_built(self, name: str, preset: str, tests: list[Test], built: Future[bool]) -> None:
+        if not built.result():
+            self.report.skip(name, "the build failed")
+        elif tests:
+            self.report.stage(name, lambda: ctest.run_in_background(self.report, preset, tests, self.background))
+
+    def run_timed(self, name: str, preset: str, tests: list[Test]) -> None:
+        if tests:
+            self.report.stage(name, lambda: ctest.run(self.report, preset, tests, commands.CORES))
 
     def run(self) -> None:
         with ThreadPoolExecutor(1) as builder, ThreadPoolExecutor(1) as checker:
@@ -131,31 +121,29 @@ class SuiteRun:
     def run_stages(self, builder: ThreadPoolExecutor, checker: ThreadPoolExecutor) -> None:
         suite = self.suite
         clients = checker.submit(self.report.stage, "fetch the clients", lambda: fetch_clients(*suite.clients))
-        if not self.report.stage("build the programs", lambda: commands.build("release", ctest.programs_of(self.process_tests))):
+        # The tests that depend on timing mostly wait. They are built first, so that the other builds fill that time.
+        if not self.build("build the programs", "release", self.process_tests + self.timed_tests, commands.run):
             self.report.skip("all tests", "the build failed")
             return
-        release = builder.submit(self.build, "build simulators and unit tests", "release", self.computing_tests + self.timed_tests)
-        tsan = builder.submit(self.build, "build with TSan", "tsan", suite.tsan)
-        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan)
+        has_tsan = self.build("build with TSan", "tsan", suite.tsan, commands.run)
+        release = builder.submit(self.build, "build simulators and unit tests", "release", self.computing_tests, self.background.run)
+        asan = builder.submit(self.build, "build with ASan and UBSan", "asan", suite.asan, self.background.run)
         checks = [checker.submit(self.report.stage, "lint", lambda: lint(self.report, runner=self.background.run))] if suite.has_lint else []
         checks += [
-            checker.submit(self.run_when_built, TestStage("simulators and unit tests", "release", self.computing_tests, release)),
-            checker.submit(self.run_when_built, TestStage("unit tests and fuzzers with ASan and UBSan", "asan", suite.asan, asan)),
+            checker.submit(self.run_when_built, "simulators and unit tests", "release", self.computing_tests, release),
+            checker.submit(self.run_when_built, "unit tests and fuzzers with ASan and UBSan", "asan", suite.asan, asan),
         ]
         clients.result()
         self.report.stage("prepare the Java programs", lambda: prepare_java(self.report))
         self.report.stage("process tests", lambda: ctest.run(self.report, "release", self.process_tests, PROCESS_TEST_SLOTS))
-
-        # Unit tests with timeouts run in the background phase if they are built by now, and otherwise when nothing else runs.
-        timed = [TestStage("unit tests with threads", "release", self.timed_tests, release),
-                 TestStage("unit tests with TSan", "tsan", suite.tsan, tsan)]
-        while timed and timed[0].built.done():
-            self.run_when_built(timed.pop(0), is_timed=True)
+        self.run_timed("unit tests with threads", "release", self.timed_tests)
+        if has_tsan:
+            self.run_timed("unit tests with TSan", "tsan", suite.tsan)
+        else:
+            self.report.skip("unit tests with TSan", "the build failed")
         self.background.end()
-        for job in (release, tsan, asan, *checks):
+        for job in checks:
             job.result()
-        for stage in timed:
-            self.run_when_built(stage, is_timed=True)
 
 
 def run_named(report: Report, tests: list[Test]) -> None:

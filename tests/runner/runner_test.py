@@ -136,9 +136,9 @@ class SuiteRunTest(ReportTest):
             ci.SuiteRun(self.report, suite).run()
         return ran
 
-    def test_a_run_without_idle_time_ends_with_the_tests_that_have_timeouts(self):
+    def test_a_run_without_idle_time_begins_with_the_tests_that_have_timeouts(self):
         ran = self.run_suite(ci.basic_suite(self.TESTS), starves=True)
-        self.assertEqual((len(ran), ran[0], ran[-1]), (4, ("release", "kcat", False), ("release", "node", False)))
+        self.assertEqual((len(ran), ran[:2]), (4, [("release", "kcat", False), ("release", "node", False)]))
 
     def test_the_basic_suite_has_only_the_release_build_and_the_listed_process_tests(self):
         self.assertCountEqual(self.run_suite(ci.basic_suite(self.TESTS), broken="lint"), [
