@@ -219,6 +219,7 @@ class BootTest(unittest.TestCase):
         self.assertIn(f"install {NEWER_VERSION} or newer", older.run("! millraced --config /etc/millrace/millrace.properties 2>&1"))
         self.check_records()
 
+    @harness.long_only
     def test_a_lost_volume_and_a_lost_stack(self):
         self.form()
         third = self.nodes[3]

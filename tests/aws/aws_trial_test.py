@@ -56,6 +56,7 @@ class TrialTest(unittest.TestCase):
         self.assertEqual([name for name in self.account.read("parameters") if name.startswith("/millrace")], [])
         self.assertEqual([name for name, each in self.account.read("instances").items() if each["runs"]], [])
 
+    @harness.long_only
     def test_a_wrong_package_or_image_fails_the_creation_and_one_update_corrects_it(self):
         stack = self.create("--disable-rollback", package="WRONG", check=False)
         self.assertEqual((stack.status, stack.events[-1]["LogicalResourceId"]), ("CREATE_FAILED", "Node1"))

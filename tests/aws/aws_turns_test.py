@@ -115,12 +115,13 @@ class TurnsTest(unittest.TestCase):
         self.aws("update", "--set InstanceType=m7i.large --set RoleAudience=")
         self.assertEqual((failing in self.watch.stopped_nodes(), self.status("instance_type")), (True, ["m7i.large"] * 3))
 
+    @harness.long_only
     def test_a_node_without_capacity_is_the_only_one_that_is_down(self):
         self.create()
         self.assertIn("is for the processor s390x", self.aws("update", "--package s3://bucket/foreign.deb", check=False).stderr)
         self.aws("update", "--package s3://bucket/current.deb")
         self.assertEqual(self.watch.stopped_nodes(), [])
-        for node in (1, 2, 3) if harness.LONG else (2,):
+        for node in (1, 2, 3):
             self.check_an_update_that_fails_at(node)
         self.watch.finish()
 

@@ -44,9 +44,6 @@ foreach(bench node quorum compare quotas conditions fleet micro)
 endforeach()
 millrace_add_test(bench_micro TIMEOUT 60 LABELS soak bench PROGRAMS bench_micro
   COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/micro_test.py)
-set(compare PROGRAMS millraced millrace bench_rdkafka bench_relay
-  COMMAND ${MILLRACE_PRINT_CPU_TIME} ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py -v
+millrace_add_test(bench_compare TIMEOUT 600 LABELS process soak bench PROGRAMS millraced millrace bench_rdkafka bench_relay
+  COMMAND ${MILLRACE_PYTHON} ${CMAKE_CURRENT_SOURCE_DIR}/compare_test.py -v
   ENVIRONMENT MILLRACE_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-millrace_add_test(bench_compare TIMEOUT 600 SECONDS 90 LABELS process ${compare})
-millrace_add_test(bench_compare_long TIMEOUT 600 LABELS process soak long ${compare} MILLRACE_LONG=1)
-set_tests_properties(bench_compare PROPERTIES PROCESSORS 2)

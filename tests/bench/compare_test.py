@@ -537,7 +537,6 @@ class CommandTest(unittest.TestCase):
             self.assertEqual(second.stdout.readline(), f"waiting for another comparison to end: process {os.getpid()}\n")
         self.assertEqual(second.stdout.read(4), "[1/2")
 
-    @systems.harness.long_only
     def test_a_killed_comparison_leaves_nothing_for_long(self):
         process, started = self.begin_first_run()
         process.kill()

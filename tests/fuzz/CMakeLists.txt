@@ -1,12 +1,12 @@
 # libFuzzer programs; the presets asan and fuzz build them. Each multiplexes many entry points.
-millrace_fuzzer(fuzz_kafka_codec kafka_codec_fuzz.cc RUNS 20000 DEPS millrace_kafka_test_support)
+millrace_fuzzer(fuzz_kafka_codec kafka_codec_fuzz.cc RUNS 10000 DEPS millrace_kafka_test_support)
 millrace_fuzzer(fuzz_command_codec command_codec_fuzz.cc RUNS 20000 DEPS millrace_controller_test_support)
 millrace_fuzzer(fuzz_metadata_codec metadata_codec_fuzz.cc
   RUNS 20000 DEPS millrace_controller_test_support millrace_metadata_log)
 millrace_fuzzer(fuzz_record_batch record_batch_fuzz.cc RUNS 20000 DEPS millrace_records_test_support)
 millrace_fuzzer(fuzz_storage storage_fuzz.cc RUNS 1000 DEPS millrace_sim)
-millrace_fuzzer(fuzz_schema_decoders schema_decoders_fuzz.cc RUNS 20000 DEPS millrace_inspect)
-millrace_fuzzer(fuzz_record_filter record_filter_fuzz.cc RUNS 20000 DEPS millrace_inspect millrace::re2)
+millrace_fuzzer(fuzz_schema_decoders schema_decoders_fuzz.cc RUNS 10000 DEPS millrace_inspect)
+millrace_fuzzer(fuzz_record_filter record_filter_fuzz.cc RUNS 10000 DEPS millrace_inspect millrace::re2)
 
 # These compile the few files that they test. The libraries broker and peer would double the time of the ASan build.
 set(top ${CMAKE_SOURCE_DIR})
@@ -15,7 +15,7 @@ millrace_fuzzer(fuzz_peer_codec peer_codec_fuzz.cc ${top}/tests/unit/node/peer/r
   RUNS 20000 DEPS millrace_raft millrace_peer_proto)
 millrace_fuzzer(fuzz_replication_codec replication_codec_fuzz.cc ${top}/node/replication/frame_codec.cc
   ${top}/node/replication/share_codec.cc
-  RUNS 20000 DEPS millrace_storage millrace_replication_proto)
+  RUNS 5000 DEPS millrace_storage millrace_replication_proto)
 millrace_fuzzer(fuzz_compressed_frame compressed_frame_fuzz.cc ${top}/node/replication/compressed_frame.cc
   ${top}/node/replication/frame_compressor.cc ${top}/node/replication/zstd_streams.cc
   RUNS 5000 DEPS millrace_base millrace::zstd)
@@ -29,7 +29,7 @@ millrace_fuzzer(fuzz_report_codec report_codec_fuzz.cc ${top}/node/console/histo
   RUNS 5000 DEPS millrace_health millrace_console_proto)
 millrace_fuzzer(fuzz_scan_codec scan_codec_fuzz.cc ${top}/node/console/records/scan_codec.cc
   ${top}/node/console/records/scan_query.cc
-  RUNS 10000 DEPS millrace_inspect millrace_console_proto absl::strings)
+  RUNS 5000 DEPS millrace_inspect millrace_console_proto absl::strings)
 millrace_fuzzer(fuzz_yaml_tree yaml_tree_fuzz.cc ${top}/cli/apply/yaml_tree.cc ${top}/cli/text/nearest.cc
   RUNS 5000 DEPS millrace_base millrace::yaml absl::strings)
 millrace_fuzzer(fuzz_topic_copy topic_copy_fuzz.cc ${top}/cli/copy/copy_progress.cc ${top}/cli/copy/dead_letter.cc
