@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <thread>
 
 #include "cli/text/duration.h"
 
@@ -13,6 +14,14 @@ namespace {
 constexpr std::size_t kReadBatchBytes = 32 << 10;
 // How long a node delays an empty fetch response.
 constexpr const char* kQuickFetchWaitMs = "10";
+// Lets librdkafka refresh its metadata.
+constexpr std::chrono::milliseconds kNewLeaderPause{100};
+
+bool is_leader_changing(rd_kafka_resp_err_t error) {
+  return error == RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION ||
+         error == RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE ||
+         error == RD_KAFKA_RESP_ERR_OFFSET_NOT_AVAILABLE;
+}
 
 std::optional<std::string> bytes_or_null(const void* data, std::size_t size) {
   if (data == nullptr) return std::nullopt;
@@ -142,6 +151,7 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
                                     std::int32_t partition, std::int64_t timestamp,
                                     std::chrono::milliseconds timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
+  auto previous_error = RD_KAFKA_RESP_ERR__TIMED_OUT;
   for (auto left = timeout;;) {
     const auto list = rd_empty_partition_list();
     auto* const lookup = rd_kafka_topic_partition_list_add(list.get(), topic.c_str(), partition);
@@ -151,13 +161,15 @@ Answer<std::int64_t> rd_list_offset(rd_kafka_t* handle, const std::string& topic
         handle, list.get(), static_cast<int>(std::min<std::int64_t>(left.count(), INT32_MAX)));
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) error = lookup->err;
     if (error == RD_KAFKA_RESP_ERR_NO_ERROR) return lookup->offset;
-    // If authentication failures took most of the time, they caused the last attempt's timeout.
-    if (error == RD_KAFKA_RESP_ERR__TIMED_OUT && left < timeout / 2)
-      error = RD_KAFKA_RESP_ERR__AUTHENTICATION;
+    // If failed attempts took most of the time, their error caused the last attempt's timeout.
+    if (error == RD_KAFKA_RESP_ERR__TIMED_OUT && left < timeout / 2) error = previous_error;
+    previous_error = error;
+    if (is_leader_changing(error)) std::this_thread::sleep_for(kNewLeaderPause);
     left =
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    // librdkafka's reconnect backoff paces the retries.
-    if (error != RD_KAFKA_RESP_ERR__AUTHENTICATION || left.count() <= 0)
+    // librdkafka's reconnect backoff paces the retries of authentication.
+    if ((error != RD_KAFKA_RESP_ERR__AUTHENTICATION && !is_leader_changing(error)) ||
+        left.count() <= 0)
       return problem(rd_problem(error, topic,
                                 fmt::format("cannot list the offsets of {}/{}", topic, partition)));
   }

@@ -119,6 +119,15 @@ TEST_CASE("reading begins where --offset says and ends after --num") {
   REQUIRE(cluster.run("consume orders -p 0 -n 1 --key-delimiter ' %= '").out == " %= 0\n");
 }
 
+TEST_CASE("a lookup of an offset waits for a new leader") {
+  MockCluster cluster;
+  REQUIRE(cluster.run("produce orders -p 0", "0\n1\n").exit_code == 0);
+  cluster.fail_next(kafka::ApiKey::kListOffsets, RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION);
+  const auto read = cluster.run("consume orders -p 0 -e --offset -1");
+  CAPTURE(read.err);
+  REQUIRE(read.out == "1\n");
+}
+
 TEST_CASE("an offset that is not there names those that are") {
   MockCluster cluster;
   REQUIRE(cluster.run("produce orders -p 0", "0\n1\n").exit_code == 0);
