@@ -119,43 +119,79 @@ class StorageDump {
         until_(context.invocation().integer("--until").value_or(INT64_MAX)) {}
 
   std::vector<Problem> run(const std::vector<std::filesystem::path>& files) {
+    if (files.empty()) return {};
+    const auto id = partition_of_segment(files.front());
+    if (!id) report(local_problem(id.error(), files.front().string()));
+    id_ = id.value_or(std::nullopt);
     for (std::size_t i = 0; i < files.size() && Offset(base_offset_of(files[i])) < until_; ++i) {
-      if (i + 1 == files.size() || Offset(base_offset_of(files[i + 1])) > from_)
-        dump_segment(files[i].string());
+      const std::optional<Offset> next =
+          i + 1 < files.size() ? std::optional(Offset(base_offset_of(files[i + 1]))) : std::nullopt;
+      if (next && *next <= from_) continue;
+      const std::optional<Offset> end = dump_segment(files[i].string());
+      if (end && next) check_continuity(files[i].string(), *end, *next);
     }
+    if (unchecked_batches_ > 0)
+      context_.io().err << fmt::format(
+          "warning: no .sum file confirms the offsets of {} of the batches; that is normal for a "
+          "running or crashed node, and outside a directory named TOPIC-PARTITION\n",
+          unchecked_batches_);
     return std::move(problems_);
   }
 
  private:
-  void dump_segment(const std::string& file) {
-    // Read first, so that a running node has written the batches of all these checksums.
-    auto checksums = SegmentChecksums::read(file);
+  /// Returns the segment's end offset, unless the dump has stopped before it.
+  std::optional<Offset> dump_segment(const std::string& file) {
+    auto checksums = id_ ? SegmentChecksums::read(file, *id_) : SegmentChecksums();
     if (!checksums) report(local_problem(checksums.error(), file));
     checksums_ = std::move(checksums).value_or(SegmentChecksums());
+    has_seen_checksums_ = has_seen_checksums_ || !checksums_.is_empty();
     auto reader = SegmentReader::open(file);
-    if (!reader) return report(local_problem(reader.error(), file));
+    if (!reader) {
+      Problem unreadable = local_problem(reader.error(), file);
+      if (std::error_code ignored; !std::filesystem::exists(file, ignored))
+        unreadable.hint = "a running node has just compacted or deleted it; dump again";
+      report(std::move(unreadable));
+      return std::nullopt;
+    }
     if (!is_json()) context_.io().out << file << "\n";
-    Offset end(base_offset_of(file));
-    while (context_.io().out.good()) {
-      const auto batch = reader->next();
-      if (!batch)
-        return report(file, reader->position(), batch.error().message,
-                      "the rest of this file is not shown; a running node may be writing there");
+    return dump_batches(*reader, file);
+  }
+
+  std::optional<Offset> dump_batches(SegmentReader& reader, const std::string& file) {
+    for (Offset end(base_offset_of(file)); context_.io().out.good();) {
+      const auto batch = reader.next();
+      if (!batch) {
+        report(file, reader.position(), batch.error().message,
+               "the rest of this file is not shown; a running node may be writing there");
+        break;
+      }
       if (!*batch) {
-        if (end < until_ && checksums_.has_batch_from(reader->position()))
-          report(file, reader->position(), "the file ends, but its .sum file has further batches",
-                 "they are lost, unless a running node has just truncated or compacted the log");
-        return;
+        if (end >= until_ || !checksums_.reaches_beyond(reader.position())) return end;
+        report(file, reader.position(), "the file ends, but its .sum file has further batches",
+               "they are lost, unless the .sum file is corrupt or a running node has just "
+               "truncated the log; millrace storage drop-damaged checks a stopped node's log");
+        break;
       }
       if (const Offset first = (*batch)->header.base_offset; first < end) {
-        report(file, reader->position(),
+        report(file, reader.position(),
                fmt::format("a batch begins at offset {}, before {}", first.value(), end.value()),
                "its offset or that of the previous batch is corrupt; the CRC does not cover it");
       }
       end = (*batch)->header.end_offset();
-      if ((*batch)->header.end_offset() > from_ && (*batch)->header.base_offset < until_)
-        dump_batch(**batch, file, reader->position());
+      if (end > from_ && (*batch)->header.base_offset < until_)
+        dump_batch(**batch, file, reader.position());
     }
+    return std::nullopt;
+  }
+
+  /// Kafka's compaction leaves gaps between segments. Millrace's does not.
+  void check_continuity(const std::string& file, Offset end, Offset next) {
+    if (end == next || (end < next && (!has_seen_checksums_ || end >= until_))) return;
+    report({ExitCode::kFailed, "CORRUPT", file,
+            fmt::format("{} ends at offset {}, but the next segment begins at {}", file,
+                        end.value(), next.value()),
+            "if a running node has just compacted the log, dump again; millrace storage "
+            "drop-damaged checks a stopped node's log"});
   }
 
   void dump_batch(const kafka::BatchView& batch, const std::string& file, std::uint64_t position) {
@@ -173,10 +209,13 @@ class StorageDump {
     const char* hint =
         "a running node repairs it from another replica; without one, millrace storage "
         "drop-damaged removes such batches";
-    if (read && !checksums_.accepts(batch.bytes, position)) {
+    const auto verdict = checksums_.check(batch.bytes, position);
+    if (verdict == SegmentChecksums::Verdict::kUnknown) ++unchecked_batches_;
+    if (read && verdict == SegmentChecksums::Verdict::kDiffers) {
       read = fail(ErrorCode::kCorrupt, "the batch does not match its checksum in the .sum file");
       hint =
-          "its offset or epoch is corrupt, a batch before it is missing, or the directory has "
+          "its offset, its epoch or the .sum file is corrupt, a batch before it is missing, or the "
+          "directory has "
           "another partition's number; millrace storage drop-damaged checks a stopped node's log";
     }
     if (!read) {
@@ -205,7 +244,10 @@ class StorageDump {
   Context& context_;
   const Offset from_;
   const Offset until_;
+  std::optional<TopicPartitionId> id_;
   SegmentChecksums checksums_;  // of the segment that is being dumped
+  bool has_seen_checksums_ = false;
+  std::int64_t unchecked_batches_ = 0;
   std::vector<Problem> problems_;
 };
 
@@ -264,9 +306,7 @@ Command storage_dump_command() {
           "segments hold: also aborted and uncommitted records, "
           "but not those that are only in the bucket or, after a crash, only in the journal. It "
           "reports corruption, continues "
-          "where it can, and then exits with 1. It checks offsets only against a .sum file in a "
-          "directory named TOPIC-PARTITION, and takes a gap between segments for compaction. "
-          "With -o json it prints one batch a line.",
+          "where it can, and then exits with 1. With -o json it prints one batch a line.",
       .argument = {.name = "TOPIC PARTITION",
                    .text = "the partition; or only the path of its directory or of a .log file",
                    .min = 1,

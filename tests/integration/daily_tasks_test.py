@@ -151,7 +151,7 @@ class DailyTest(harness.NodeTest):
         self.open_transaction().abort_transaction(60)
         self.node.millrace("produce", self.topic, "-z", "zstd", stdin="z" * 500)
         harness.wait_until(lambda: "kind=abort" in self.run_command(f"storage dump TOPIC 0 --log-dir {self.node.data} --batches-only"), "the marker")
-        batches = harness.json_lines(self.run_command(f"storage dump TOPIC 0 --log-dir {self.node.data} --from 4 -o json"))
+        batches = harness.json_lines(self.node.millrace("storage", "dump", self.topic, "0", "--log-dir", self.node.data, "--from", "4", "-o", "json").stdout)
         self.assertEqual({(batch["kind"], batch["compression"], *(record["value"] for record in batch["records"])) for batch in batches},
                          {("data", "none", "4"), ("transactional", "none", "open"), ("abort", "none"), ("data", "zstd", "z" * 500)})
         self.assertIn("--until is before --from", self.run_command(f"storage dump TOPIC 0 --log-dir {self.node.data} --from 4 --until 3", code=2))
@@ -175,6 +175,18 @@ class DailyTest(harness.NodeTest):
                               (whole[:before] + whole[last:], "does not match its checksum"), (whole[:last], "has further batches")):
             segment.write_bytes(changed)
             self.assertIn(text, self.run_command(f"storage dump {copy}", code=1))
+
+        segment.write_bytes(whole)
+        for next_base in (5, 7):
+            (following := copy / f"{next_base:020}.log").touch()
+            self.assertIn(f"ends at offset 6, but the next segment begins at {next_base}", self.run_command(f"storage dump {copy}", code=1))
+            following.unlink()
+        segment.with_suffix(".sum").write_bytes(bytes(8))
+        self.run_command(f"storage dump {copy}", code=1)
+        segment.with_suffix(".log.compacted-1").touch()  # as between the renames of a compaction
+        self.assertIn("no .sum file confirms the offsets", self.run_command(f"storage dump {copy}"))
+        (copy / "partition.metadata").write_text("")
+        self.assertIn(f"{copy}/partition.metadata: ", self.run_command(f"storage dump {copy}", code=1))
 
 
 if __name__ == "__main__":
