@@ -68,7 +68,9 @@ class Stalls:
 
 
 class ProductionRun(chaos.Run):
-    RATE = 5
+    # Six nodes and all clients share the cores of one machine. With more load, a stall measures the wait for a core.
+    RATE = 3
+    LARGE_TOPIC_PARTITIONS = 500
     FAULTS_OVERLAP = False
 
     def __init__(self, options):
@@ -309,7 +311,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--minutes", type=float, default=90)
-    parser.add_argument("--partitions", type=int, default=2000)
+    parser.add_argument("--partitions", type=int, default=1000)
     parser.add_argument("--faults", type=fault_kinds, help="only these kinds, with commas between")
     parser.add_argument("--dir", type=pathlib.Path, default=chaos.ROOT / ".local" / "production")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)

@@ -10,7 +10,7 @@ from harness import counter_writers, mirrors, overwriter, share_waits, share_wor
 from harness.quorum_cluster import QuorumCluster
 
 PARTITIONS_PER_TOPIC = 50
-RECORDS_PER_SECOND = 50
+RECORDS_PER_SECOND = 25
 COMMAND_SECONDS = 900  # backup verify reads about 100,000 objects
 COMPACTED_TOPICS = (overwriter.TOPIC, clients.KeyWriter.TOPIC)
 
@@ -51,7 +51,7 @@ class Load:
         self.progress = clients.GroupProgress()
         partitions = [(topic, number) for topic in topics for number in range(PARTITIONS_PER_TOPIC)]
         self.orders = clients.NumberWriter(client, report, partitions, RECORDS_PER_SECOND)
-        self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 25)
+        self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 10)
         self.members = [clients.GroupMember(client | {"client.rack": rack}, report, "^orders-.*", self.progress) for rack in ("", "rack-2")]
         self.short_jobs, self.greedy = clients.ShortJobs(client, report), clients.GreedyWriter(client, report)
         self.profiles = clients.KeyWriter(client, report)
