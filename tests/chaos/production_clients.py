@@ -151,7 +151,7 @@ class SmallProducers(Application):
     TOPIC = "clicks"
     PARTITIONS = 30
     PRODUCERS = 20
-    RECORDS_PER_SECOND = 10
+    RECORDS_PER_SECOND = 20  # enough for each producer to reconnect to a restarted node before its next restart
 
     def __init__(self, client, report):
         super().__init__(client, report)

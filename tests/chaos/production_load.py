@@ -53,9 +53,11 @@ class Load:
         self.orders = clients.NumberWriter(client, report, partitions, RECORDS_PER_SECOND)
         self.mirrored = clients.NumberWriter({"bootstrap.servers": source}, report, [("mirrored", number) for number in range(4)], 10)
         self.members = [clients.GroupMember(client | {"client.rack": rack}, report, "^orders-.*", self.progress) for rack in ("", "rack-2")]
-        self.short_jobs, self.greedy = clients.ShortJobs(client, report), clients.GreedyWriter(client, report)
+        # A SCRAM login costs librdkafka 25 ms of CPU. These clients log in often, or all at once, and share the nodes' cores.
+        plain_client = client | {"sasl.mechanism": "PLAIN"}
+        self.short_jobs, self.greedy = clients.ShortJobs(plain_client, report), clients.GreedyWriter(client, report)
         self.profiles = clients.KeyWriter(client, report)
-        self.clicks = clients.SmallProducers(client, report)
+        self.clicks = clients.SmallProducers(plain_client, report)
         self.owner = unittest.TestCase()
         backoff = {"millrace.share.retry.backoff.ms": clients.FailingJobs.BACKOFF_SECONDS * 1000, "share.auto.offset.reset": "earliest"}
         self.failing_jobs = clients.FailingJobs(client, report, share_waits.Queue(self.owner, cluster, "librdkafka", clients.FailingJobs.NAME, backoff, 3))
