@@ -33,6 +33,10 @@ bool is_librdkafka(std::string_view name) {
   return name.find("rdkafka") != std::string_view::npos || name.starts_with("confluent-kafka-");
 }
 
+bool is_librdkafka_consumer(std::string_view name) {
+  return is_librdkafka(name) || name == "millrace-consume";
+}
+
 /// Returns 0.0.0 for a text that is no version.
 ClientRelease parse_client_release(std::string_view version) {
   constexpr std::string_view kLibraryMark = "rdkafka-";
@@ -68,7 +72,11 @@ bool hangs_after_broker_removal(std::string_view name, std::string_view version)
 }
 
 bool can_miss_promoted_follower(std::string_view name) {
-  return is_librdkafka(name) || name == "millrace-consume";
+  return is_librdkafka_consumer(name);
+}
+
+bool abandons_refused_offset_fetch(std::string_view name) {
+  return is_librdkafka_consumer(name);
 }
 
 bool aborts_on_unmatched_subscription(std::string_view name, std::string_view version) {

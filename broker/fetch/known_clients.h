@@ -17,6 +17,10 @@ namespace millrace::broker {
 /// becomes the leader: librdkafka can (docs/decisions/0061-a-follower-becomes-the-leader.md).
 [[nodiscard]] bool can_miss_promoted_follower(std::string_view name);
 
+/// Whether the client never reads its partitions if their OffsetFetch request reaches a former
+/// coordinator: librdkafka does not (docs/decisions/0062-a-coordinator-moves.md).
+[[nodiscard]] bool abandons_refused_offset_fetch(std::string_view name);
+
 /// Whether the client aborts its application if a subscription matches none of its metrics, as
 /// librdkafka does from 2.5.0 to 2.5.2.
 [[nodiscard]] bool aborts_on_unmatched_subscription(std::string_view name,

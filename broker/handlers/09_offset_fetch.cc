@@ -2,6 +2,7 @@
 
 #include <map>
 
+#include "broker/fetch/known_clients.h"
 #include "broker/handler_support/group_forwarding.h"
 #include "broker/handler_support/repeat_limit.h"
 
@@ -16,6 +17,7 @@ using kafka::OffsetFetchRequest;
 using kafka::OffsetFetchResponse;
 
 constexpr std::int16_t kFirstWithError = 2;
+constexpr std::int16_t kFirstWithUnstableOffsets = 7;
 constexpr std::int16_t kFirstWithManyGroups = 8;
 constexpr std::int16_t kOffsetsByTopicId = 10;
 
@@ -46,14 +48,31 @@ OffsetFetchResponse::OffsetFetchResponseTopics refused_topic(
   return topic;
 }
 
+/// Makes librdkafka repeat a request that has not reached a working coordinator. The group's error
+/// stays. See docs/decisions/0062-a-coordinator-moves.md.
+void maybe_mark_for_retry(const GroupPart& group, GroupRow& row) {
+  constexpr Offset kLibrdkafkaStoredOffset{-1000};
+  if (!group.topics || (row.error_code != KafkaError::kNotCoordinator &&
+                        row.error_code != KafkaError::kCoordinatorNotAvailable &&
+                        row.error_code != KafkaError::kCoordinatorLoadInProgress))
+    return;
+  row.topics.clear();
+  for (const auto& topic : *group.topics) {
+    row.topics.push_back(refused_topic(topic, KafkaError::kUnstableOffsetCommit));
+    for (auto& partition : row.topics.back().partitions)
+      partition.committed_offset = kLibrdkafkaStoredOffset;
+  }
+}
+
 class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorResponse> {
  public:
   using PendingRequestFor::PendingRequestFor;
 
   std::vector<GroupRow> rows;
   std::size_t outstanding = 0;
-  /// The requested groups; kept only for versions whose response has no top-level error.
+  /// The requested groups; kept only if an error has to name their partitions.
   std::vector<GroupPart> asked;
+  bool marks_for_retry = false;
 
   bool on_response(HandlerContext& context, GroupCoordinatorResponse& answer) override {
     fill(context, rows[answer.slot], std::get<FetchedOffsets>(answer.response));
@@ -63,6 +82,8 @@ class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorRespon
   }
 
   void finish(HandlerContext& context) {
+    for (std::size_t slot = 0; marks_for_retry && slot < rows.size(); ++slot)
+      maybe_mark_for_retry(asked[slot], rows[slot]);
     OffsetFetchResponse response;
     if (call_.version >= kFirstWithManyGroups) {
       response.groups = std::move(rows);
@@ -175,7 +196,10 @@ void start_offset_fetch(HandlerContext& context, Call call, OffsetFetchRequest r
   const Token token = context.pending().next_token();
   auto fetching = std::make_unique<PendingOffsetFetch>(call);
   fetching->rows.resize(groups.size());
-  if (call.version < kFirstWithError) fetching->asked = groups;
+  const auto& [software, version] = context.clients().software(call.id.connection);
+  fetching->marks_for_retry =
+      call.version >= kFirstWithUnstableOffsets && abandons_refused_offset_fetch(software);
+  if (call.version < kFirstWithError || fetching->marks_for_retry) fetching->asked = groups;
   RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < groups.size(); ++slot) {
     GroupRow& row = fetching->rows[slot];

@@ -127,5 +127,42 @@ class LeaderChangesTest(unittest.TestCase):
         self.cluster.millrace(self.cluster.addresses(), "partition", "move", TOPIC, str(partition), "--replicas", ",".join(map(str, replicas)))
 
 
+class CoordinatorChangeTest(unittest.TestCase):
+    """docs/decisions/0062-a-coordinator-moves.md"""
+
+    def test_librdkafka_gets_its_offsets_although_it_asks_the_former_coordinator(self):
+        cluster = QuorumCluster(self, 3)
+        for node in cluster.nodes:
+            node.settings["offsets.topic.num.partitions"] = "1"
+        cluster.start()
+        cluster.millrace(cluster.addresses(), "topic", "create", TOPIC, "-p", "2")
+        for partition in "01":
+            harness.run([harness.BIN / "millrace", "-b", cluster.addresses(), "produce", TOPIC, "-p", partition], stdin="read\nunread\n")
+        settings = {"bootstrap.servers": cluster.addresses(), "group.id": "readers", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
+        # The second assignment changes while its request is in flight.
+        for assignments in ([[0, 1]], [[0], [1]]):
+            with self.subTest(assignments), contextlib.closing(confluent_kafka.Consumer(settings)) as consumer:
+                consumer.commit(offsets=[confluent_kafka.TopicPartition(TOPIC, number, 1) for number in (0, 1)], asynchronous=False)
+                self.move_coordinator(cluster)
+                for numbers in assignments:
+                    consumer.incremental_assign([confluent_kafka.TopicPartition(TOPIC, number) for number in numbers])
+                values = []
+
+                def has_read_both(consumer=consumer, values=values):
+                    values += [each.value() for each in consumer.consume(2, 0.2) if not each.error()]
+                    return len(values) >= 2
+                harness.wait_until(has_read_both, "a record of each partition", 30)
+                self.assertEqual(values, [b"unread"] * 2)
+
+    @staticmethod
+    def move_coordinator(cluster):
+        def coordinator():
+            return cluster.partitions("__consumer_offsets")[0]["leader_id"]
+        former = coordinator()
+        others = ",".join(str(number) for number in (1, 2, 3) if number != former)
+        cluster.millrace(cluster.addresses(), "partition", "move", "__consumer_offsets", "0", "--replicas", others, "--wait", "60s")
+        harness.wait_until(lambda: coordinator() != former, "another coordinator")
+
+
 if __name__ == "__main__":
     unittest.main()
