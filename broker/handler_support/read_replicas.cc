@@ -1,7 +1,7 @@
 #include "broker/handler_support/read_replicas.h"
 
-#include "broker/fetch/known_clients.h"
 #include "broker/handler_support/leader_hints.h"
+#include "broker/known_clients.h"
 #include "broker/limits.h"
 #include "controller/metadata/broker_flags.h"
 #include "controller/metadata/image.h"

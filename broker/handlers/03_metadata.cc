@@ -5,10 +5,10 @@
 #include <set>
 
 #include "base/utf8.h"
-#include "broker/fetch/known_clients.h"
 #include "broker/handler_support/lookup.h"
 #include "broker/handler_support/mutation_quota.h"
 #include "broker/handler_support/stale_lookups.h"
+#include "broker/known_clients.h"
 #include "broker/requests/controller_request.h"
 
 /// Metadata: brokers, topics, partitions. Any shard answers from its image. Unknown topics are

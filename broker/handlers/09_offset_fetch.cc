@@ -2,9 +2,9 @@
 
 #include <map>
 
-#include "broker/fetch/known_clients.h"
 #include "broker/handler_support/group_forwarding.h"
 #include "broker/handler_support/repeat_limit.h"
+#include "broker/known_clients.h"
 
 /// OffsetFetch names one group, or from version 8 on several, which different shards may
 /// coordinate.
@@ -70,7 +70,7 @@ class PendingOffsetFetch final : public PendingRequestFor<GroupCoordinatorRespon
 
   std::vector<GroupRow> rows;
   std::size_t outstanding = 0;
-  /// The requested groups; kept only if an error has to name their partitions.
+  /// The requested groups, for errors that have to name their partitions.
   std::vector<GroupPart> asked;
   bool marks_for_retry = false;
 
@@ -192,14 +192,14 @@ FetchOffsets make_fetch_offsets(HandlerContext& context, const Call& call, const
 
 void start_offset_fetch(HandlerContext& context, Call call, OffsetFetchRequest request) {
   const bool requires_stable = request.require_stable;
-  const std::vector<GroupPart> groups = groups_of(std::move(request), call.version);
   const Token token = context.pending().next_token();
   auto fetching = std::make_unique<PendingOffsetFetch>(call);
+  fetching->asked = groups_of(std::move(request), call.version);
+  const std::vector<GroupPart>& groups = fetching->asked;
   fetching->rows.resize(groups.size());
   const auto& [software, version] = context.clients().software(call.id.connection);
   fetching->marks_for_retry =
       call.version >= kFirstWithUnstableOffsets && abandons_refused_offset_fetch(software);
-  if (call.version < kFirstWithError || fetching->marks_for_retry) fetching->asked = groups;
   RepeatLimit<std::string_view> repeats;
   for (std::size_t slot = 0; slot < groups.size(); ++slot) {
     GroupRow& row = fetching->rows[slot];

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
-#include "broker/fetch/known_clients.h"
+#include "broker/known_clients.h"
 #include "proto/kafka/records/compression.h"
 
 namespace millrace::broker {

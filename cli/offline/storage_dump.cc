@@ -215,8 +215,8 @@ class StorageDump {
       read = fail(ErrorCode::kCorrupt, "the batch does not match its checksum in the .sum file");
       hint =
           "its offset, its epoch or the .sum file is corrupt, a batch before it is missing, or the "
-          "directory has "
-          "another partition's number; millrace storage drop-damaged checks a stopped node's log";
+          "directory has another partition's number; millrace storage drop-damaged checks a "
+          "stopped node's log";
     }
     if (!read) {
       item["error"] = read.error().message;

@@ -11,7 +11,7 @@ from harness.quorum_cluster import QuorumCluster
 
 PARTITIONS_PER_TOPIC = 50
 RECORDS_PER_SECOND = 25
-COMMAND_SECONDS = 900  # backup verify reads about 100,000 objects
+COMMAND_SECONDS = 900  # backup verify reads every object of the bucket
 COMPACTED_TOPICS = (overwriter.TOPIC, clients.KeyWriter.TOPIC)
 
 

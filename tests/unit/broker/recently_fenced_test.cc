@@ -1,9 +1,9 @@
 #include "broker/recently_fenced.h"
 
-#include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/list_groups.h"
 #include "proto/kafka/messages/metadata.h"
 #include "tests/support/broker_harness/broker_harness.h"
+#include "tests/support/broker_harness/client_software.h"
 #include "tests/support/catch.h"
 
 namespace millrace::broker {
@@ -15,10 +15,7 @@ struct WithFencedBroker {
     broker.register_other_broker(NodeId(2));
     broker.register_other_broker(NodeId(3));
     unfence_and_fence();
-    kafka::ApiVersionsRequest hello;
-    hello.client_software_name = software;
-    hello.client_software_version = version;
-    broker.ask<kafka::ApiVersionsResponse>(3, hello);
+    identify_as(broker, software, version);
     named.allow_auto_topic_creation = false;
     named.topics.emplace().emplace_back().name = "t";
   }

@@ -1,7 +1,7 @@
 #include "broker/handler_support/read_replicas.h"
 
 #include "broker/limits.h"
-#include "proto/kafka/messages/api_versions.h"
+#include "tests/support/broker_harness/client_software.h"
 #include "tests/support/broker_harness/replicas.h"
 #include "tests/support/broker_harness/requests.h"
 #include "tests/support/catch.h"
@@ -18,11 +18,8 @@ using sim::fetch_request;
 using sim::FetchFrom;
 using sim::produce;
 
-void identify_as(BrokerHarness& broker, const std::string& software, const std::string& address) {
-  kafka::ApiVersionsRequest request;
-  request.client_software_name = software;
-  request.client_software_version = "4.4.0";
-  broker.ask<kafka::ApiVersionsResponse>(3, request);
+void connect_as(BrokerHarness& broker, const std::string& software, const std::string& address) {
+  sim::identify_as(broker, software, "4.4.0");
   broker.context(broker.connection_of(0)).client_host = address;
 }
 
@@ -82,7 +79,7 @@ TEST_CASE("fetch: the subnet map redirects known clients, and client.rack wins")
        .older_version = level});
   const TopicId id = broker.create_topic("t");
   add_replicas(broker, NodeId(1));
-  identify_as(broker, software, address);
+  connect_as(broker, software, address);
   REQUIRE(fetch_in(broker, id, rack).preferred_read_replica == NodeId(replica));
   REQUIRE(broker.shard(0).node_condition().unknown_racks == std::vector<std::string>{"az-7"});
 }
@@ -92,7 +89,7 @@ TEST_CASE("fetch: a follower leaves range errors to the leader if client.rack ha
   const TopicId id = broker.create_topic("t");
   produce(broker, {.id = id}, {.records = 3});
   add_replicas(broker, NodeId(2));
-  identify_as(broker, "apache-kafka-java", "10.1.0.1");
+  connect_as(broker, "apache-kafka-java", "10.1.0.1");
   for (const auto& [offset, error] :
        {std::pair(0, KafkaError::kNone), {9, KafkaError::kNotLeaderOrFollower}}) {
     FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
@@ -109,7 +106,7 @@ TEST_CASE("fetch: a follower without the subnet map serves a redirected client")
   const TopicId id = broker.create_topic("t");
   produce(broker, {.id = id}, {.records = 3});
   add_replicas(broker, NodeId(2));
-  identify_as(broker, "apache-kafka-java", "10.1.0.1");
+  connect_as(broker, "apache-kafka-java", "10.1.0.1");
   const LeaderEpoch current = broker.topic("t").partitions[0].leader_epoch;
   const auto error_at = [&](std::int64_t offset, LeaderEpoch epoch) {
     FetchRequest request = fetch_request({{.id = id, .offset = offset}}, 13);
@@ -119,7 +116,7 @@ TEST_CASE("fetch: a follower without the subnet map serves a redirected client")
   REQUIRE(error_at(0, current) == KafkaError::kNone);
   REQUIRE(error_at(0, kNoLeaderEpoch) == KafkaError::kNotLeaderOrFollower);
   REQUIRE(error_at(9, current) == KafkaError::kNotLeaderOrFollower);
-  identify_as(broker, "kgo", "10.1.0.1");
+  connect_as(broker, "kgo", "10.1.0.1");
   REQUIRE(error_at(0, current) == KafkaError::kNone);
   FetchRequest beyond = fetch_request({{.id = id, .offset = 9}}, 13);
   beyond.topics[0].partitions[0].current_leader_epoch = current;
@@ -154,7 +151,7 @@ TEST_CASE("fetch: a promoted follower keeps librdkafka with a hint that has no e
   const TopicId id = broker.create_topic("t");
   produce(broker, {.id = id}, {.records = 3});
   add_replicas(broker, NodeId(2));
-  identify_as(broker, software, address);
+  connect_as(broker, software, address);
   const LeaderEpoch old = broker.topic("t").partitions[0].leader_epoch;
   add_replicas(broker, NodeId(1));
   const auto first = fetch_with_epoch(broker, {.id = id}, old, version);
@@ -185,7 +182,7 @@ TEST_CASE("fetch: a follower that rejects librdkafka also redirects it to the le
   BrokerHarness broker;
   const TopicId id = broker.create_topic("t");
   add_replicas(broker, NodeId(2));
-  identify_as(broker, software, "10.1.0.1");
+  connect_as(broker, software, "10.1.0.1");
   if (!has_lease) broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
   broker.pass(std::chrono::milliseconds(100));
   FetchRequest request =
@@ -203,7 +200,7 @@ TEST_CASE("fetch: the subnet map redirects only a librdkafka that can be kept by
   const TopicId id = broker.create_topic("t");
   produce(broker, {.id = id}, {.records = 3});
   add_replicas(broker, NodeId(1));
-  identify_as(broker, "librdkafka", "10.2.0.1");
+  connect_as(broker, "librdkafka", "10.2.0.1");
   FetchRequest request =
       request_with_epoch({.id = id}, broker.topic("t").partitions[0].leader_epoch, version);
   request.max_wait_ms = max_wait_ms;

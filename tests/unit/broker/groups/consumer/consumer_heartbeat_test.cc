@@ -5,9 +5,9 @@
 #include "broker/limits.h"
 #include "controller/metadata/codec.h"
 #include "controller/metadata/group_settings.h"
-#include "proto/kafka/messages/api_versions.h"
 #include "proto/kafka/messages/describe_configs.h"
 #include "proto/kafka/messages/incremental_alter_configs.h"
+#include "tests/support/broker_harness/client_software.h"
 #include "tests/unit/broker/groups/consumer/consumer_fixture.h"
 
 namespace millrace::broker {
@@ -433,10 +433,7 @@ TEST_CASE("classic group: a pause of the coordinator does not end sessions") {
 
 TEST_CASE("consumer group: librdkafka gets the usual heartbeat interval while it waits") {
   ConsumerFixture f;
-  kafka::ApiVersionsRequest hello;
-  hello.client_software_name = "confluent-kafka-python";
-  hello.client_software_version = "2.16.0";
-  f.broker.ask<kafka::ApiVersionsResponse>(3, hello);
+  identify_as(f.broker, "confluent-kafka-python", "2.16.0");
   Consumer a(f.broker, "a");
   Consumer b(f.broker, "b");
   REQUIRE(a.heartbeat() == KafkaError::kNone);

@@ -17,8 +17,8 @@ namespace millrace::broker {
 /// becomes the leader: librdkafka can (docs/decisions/0061-a-follower-becomes-the-leader.md).
 [[nodiscard]] bool can_miss_promoted_follower(std::string_view name);
 
-/// Whether the client never reads its partitions if their OffsetFetch request reaches a former
-/// coordinator: librdkafka does not (docs/decisions/0062-a-coordinator-moves.md).
+/// Whether the client gives up on an OffsetFetch request that reaches a former coordinator, as
+/// librdkafka does (docs/decisions/0062-a-coordinator-moves.md).
 [[nodiscard]] bool abandons_refused_offset_fetch(std::string_view name);
 
 /// Whether the client aborts its application if a subscription matches none of its metrics, as

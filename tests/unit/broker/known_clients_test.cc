@@ -1,4 +1,4 @@
-#include "broker/fetch/known_clients.h"
+#include "broker/known_clients.h"
 
 #include "tests/support/catch.h"
 
