@@ -5,11 +5,13 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
 import harness
 import yaml
+from harness import namespaces
 
 CONTAINER = harness.ROOT / "deploy" / "container"
 CLUSTER = "4L6g3nShT-eMCtK--X86sw"
@@ -185,6 +187,20 @@ class ContainerTest(unittest.TestCase):
             node.wait_until_ready()
         quorum = json.loads(nodes[0].millrace("quorum", "describe", "-o", "json").stdout)["items"][0]
         self.assertEqual(len(quorum["voters"]), 3, quorum)
+
+    def test_a_sigterm_during_the_start_stops_the_first_process_of_a_container(self):
+        namespaces.require_namespaces()
+        # The script first runs millraced as a child, to check the settings, and then replaces itself with it.
+        for moment, condition, exit_code in (("script", "os.getpid() != 1", 143), ("node", "os.getpid() == 1", 0)):
+            with self.subTest(moment):
+                node = self.node({"KAFKA_NODE_ID": "1"}, moment)
+                wrapper = node.directory / "millraced"
+                wrapper.write_text(f"#!{sys.executable}\nimport os, signal, sys\nif {condition}: os.kill(1, signal.SIGTERM)\n"
+                                   f"os.execv({str(harness.BIN / 'millraced')!r}, sys.argv)\n")
+                wrapper.chmod(0o755)
+                node.variables["PATH"] = f"{node.directory}:{harness.BIN}:/usr/bin:/bin"
+                done = harness.run(["unshare", "--pid", "--kill-child", *node.command()], check=False, seconds=30)
+                self.assertEqual(done.returncode, exit_code, done.stderr)
 
     def test_another_command(self):
         done = subprocess.run(command_in(self.path, {"KAFKA_BOGUS": "1"}, "millrace", "--version"), capture_output=True, text=True, timeout=30)
