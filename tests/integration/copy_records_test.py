@@ -111,12 +111,15 @@ class CopyTest(RecordsTest):
 
     def test_ten_kills_lose_and_double_nothing(self):
         self.create_both(4)
-        self.write(self.source, ({"key": str(number), "value": f"{number:0200}"} for number in range(100_000)))
         self.node.millrace("quota", "set", "--client-id", "slow", "producer_byte_rate=1MB")
+        written = 0
 
         def target_end():
             return sum(item["log_end"] for item in json.loads(self.node.millrace("topic", "offsets", self.target, "-o", "json").stdout)["items"])
         for number in [signal.SIGKILL] * 10 + [signal.SIGINT]:
+            wanted = target_end() + 100_000  # every run has a backlog that outlasts it, however much the runs before have copied
+            self.write(self.source, ({"key": str(key), "value": f"{key:0200}"} for key in range(written, wanted)))
+            written = wanted
             with self.start_copy("-X", "client.id=slow") as process:
                 self.assertIn("the copy", process.stderr.readline())  # until it is fenced, the killed run's requests still append
                 before = target_end()
