@@ -200,4 +200,16 @@ inline void enter(Fixture& f, Member& member) {
   REQUIRE(as_text(member.end_sync().assignment.view()) == "all of it");
 }
 
+inline void elect_coordinator(sim::BrokerHarness& broker, const std::string& group_id,
+                              NodeId leader) {
+  const auto& topic = broker.topic(kOffsetsTopic);
+  const PartitionIndex index = offsets_partition_of(group_id, 50);
+  controller::Partition state = topic.partitions[static_cast<std::size_t>(index.value())];
+  state.leader = leader;
+  state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+  state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
+  broker.commit({controller::PartitionRecord{{topic.id, index}, state}});
+  broker.settle();
+}
+
 }  // namespace millrace::broker

@@ -271,14 +271,7 @@ TEST_CASE("members learn that their coordinator has moved, including those that 
   enter(f, first);
   second.begin_join();
   REQUIRE_FALSE(second.end_join());
-  const auto& topic = f.broker.topic(kOffsetsTopic);
-  const PartitionIndex index = offsets_partition_of(kGroup, 50);
-  controller::Partition state = topic.partitions[static_cast<std::size_t>(index.value())];
-  state.leader = kNoNode;
-  state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
-  state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
-  f.broker.commit({controller::PartitionRecord{{topic.id, index}, state}});
-  f.broker.settle();
+  elect_coordinator(f.broker, kGroup, kNoNode);
   REQUIRE(second.end_join());
   REQUIRE(second.joined.error_code == KafkaError::kNotCoordinator);
   REQUIRE(first.heartbeat() == KafkaError::kNotCoordinator);

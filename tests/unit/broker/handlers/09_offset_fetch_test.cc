@@ -23,17 +23,6 @@ OffsetFetchRequest request_of(std::initializer_list<const char*> group_ids) {
   return request;
 }
 
-void elect_coordinator(BrokerHarness& broker, const std::string& group_id, NodeId leader) {
-  const auto& topic = broker.topic(kOffsetsTopic);
-  const PartitionIndex index = offsets_partition_of(group_id, 50);
-  controller::Partition state = topic.partitions[static_cast<std::size_t>(index.value())];
-  state.leader = leader;
-  state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
-  state.partition_epoch = PartitionEpoch(state.partition_epoch.value() + 1);
-  broker.commit({controller::PartitionRecord{{topic.id, index}, state}});
-  broker.settle();
-}
-
 template <class Response>
 void require_marked(const Response& response, KafkaError error) {
   REQUIRE(response.error_code == error);
