@@ -18,6 +18,7 @@ from runner.report import Outcome, Report
 OUTPUT_BYTES_MAX = 1_000_000
 SKIPPED_CASE = re.compile(r"""\bskipped (['"])(.*)\1$""", re.MULTILINE)  # as `unittest -v` prints it
 CPU_SECONDS = re.compile(r"^CPU seconds: (\d+) user, (\d+) system$", re.MULTILINE)  # see cmake/Tests.cmake
+PYTHON_ERROR = re.compile(r"^[\w.]+(?:Error|Exception|Expired): .{,300}", re.MULTILINE)
 # The report says these things once for all runs of ctest.
 UNWANTED_LINE = re.compile(r"Internal ctest changing|Test project |Label Time Summary|Total Test time|\d+% tests passed|.* sec\*proc \(|$")
 
@@ -67,7 +68,9 @@ def record(report: Report, preset: str, junit: pathlib.Path) -> None:
     for case in ElementTree.parse(junit).iter("testcase"):
         name = case.attrib["name"] + ("" if preset == "release" else f" ({preset})")
         output = case.findtext("system-out", "")
-        report.tests.append(Outcome(name, float(case.attrib["time"]), case.attrib["status"] == "run"))
+        passed = case.attrib["status"] == "run"
+        errors = [] if passed else PYTHON_ERROR.findall(output)
+        report.tests.append(Outcome(name, float(case.attrib["time"]), passed, errors[-1] if errors else ""))
         if cpu := CPU_SECONDS.search(output):
             report.cpu_seconds[name] = float(cpu[1]) + float(cpu[2])
         (logs / f"test-{preset}-{case.attrib['name']}.log").write_text(output)

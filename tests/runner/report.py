@@ -17,6 +17,7 @@ class Outcome:
     name: str
     seconds: float
     passed: bool
+    last_error: str = ""  # of a failed test, for a reader who has only the end of a long log
 
 
 class Report:
@@ -65,6 +66,7 @@ class Report:
         failed_stages = [each.name for each in self.stages if not each.passed]
         if failed_stages:
             lines.append(f"Failed stages: {'; '.join(failed_stages)}")
+        lines += [f"{each.name}: {each.last_error}" for each in self.tests if each.last_error]
         if failed_tests:
             lines.append(f"Failed tests, whose output is above: {' '.join(failed_tests)}")
         if self.tests:

@@ -17,7 +17,7 @@ from runner.report import Report  # noqa: E402
 TESTS = """
 add_test(passes true)
 add_test(passes_too true)
-add_test(fails sh -c "echo the reason; false")
+add_test(fails sh -c "echo the reason; echo AssertionError: 1 != 2; false")
 add_test(timed echo "CPU seconds: 80 user, 10 system")
 add_test(starves sleep 1)
 set_tests_properties(starves PROPERTIES TIMEOUT 0.1)
@@ -59,6 +59,7 @@ class CtestTest(ReportTest):
         code, output = self.run_tests("passes", "fails", "unbuilt")
         self.assertEqual(code, 1)
         self.assertIn("the reason", output)
+        self.assertIn("\nfails: AssertionError: 1 != 2\nFailed tests", output)
         self.assertRegex(output, r"Failed tests.*: (fails unbuilt|unbuilt fails)\ntests: 1 passed, 2 failed\n$")
 
     def test_skipped_cases_are_listed_with_their_reason(self):
