@@ -188,14 +188,15 @@ class ContainerTest(unittest.TestCase):
         quorum = json.loads(nodes[0].millrace("quorum", "describe", "-o", "json").stdout)["items"][0]
         self.assertEqual(len(quorum["voters"]), 3, quorum)
 
-    def test_a_sigterm_during_the_start_stops_the_first_process_of_a_container(self):
+    def test_a_signal_during_the_start_stops_the_first_process_of_a_container(self):
         namespaces.require_namespaces()
         # The script first runs millraced as a child, to check the settings, and then replaces itself with it.
-        for moment, condition, exit_code in (("script", "os.getpid() != 1", 143), ("node", "os.getpid() == 1", 0)):
-            with self.subTest(moment):
-                node = self.node({"KAFKA_NODE_ID": "1"}, moment)
+        for name, condition, exit_code in (("SIGTERM", "os.getpid() != 1", 143), ("SIGTERM", "os.getpid() == 1", 0),
+                                           ("SIGINT", "os.getpid() != 1", 130), ("SIGINT", "os.getpid() == 1", 0)):
+            with self.subTest(name=name, condition=condition):
+                node = self.node({"KAFKA_NODE_ID": "1"}, f"{name}-{exit_code}")
                 wrapper = node.directory / "millraced"
-                wrapper.write_text(f"#!{sys.executable}\nimport os, signal, sys\nif {condition}: os.kill(1, signal.SIGTERM)\n"
+                wrapper.write_text(f"#!{sys.executable}\nimport os, signal, sys\nif {condition}: os.kill(1, signal.{name})\n"
                                    f"os.execv({str(harness.BIN / 'millraced')!r}, sys.argv)\n")
                 wrapper.chmod(0o755)
                 node.variables["PATH"] = f"{node.directory}:{harness.BIN}:/usr/bin:/bin"

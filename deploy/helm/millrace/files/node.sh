@@ -1,6 +1,7 @@
 #!/bin/bash
 # Adds what differs between the pods to the chart's settings, and starts the node.
 set -euo pipefail
+trap exit TERM # a container's first process gets only the signals that it handles
 
 votes=false
 [ "$NODE_ID" -gt 3 ] || votes=true
@@ -15,7 +16,6 @@ END
 
 if [ "$MAINTENANCE" = true ]; then
   echo "millrace: the node does not start because of maintenance=true; its settings are in $CONFIG_FILE"
-  trap exit TERM
   sleep infinity &
   wait
 fi
