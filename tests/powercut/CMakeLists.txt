@@ -4,7 +4,8 @@ target_link_libraries(powercut PRIVATE millrace_sim CLI11::CLI11 fmt::fmt)
 millrace_unity(powercut)
 
 # Always the same seeds; ./dev soak takes fresh ones.
-millrace_add_test(powercut TIMEOUT 1200 LABELS powercut COMMAND powercut --seeds 2000)
+millrace_add_test(powercut TIMEOUT 1200 LABELS powercut COMMAND powercut --first-seed 201 --seeds 800)
+millrace_add_test(powercut_long TIMEOUT 1200 LABELS soak exhaustive COMMAND powercut --first-seed 1001 --seeds 1000)
 millrace_add_test(powercut_quick TIMEOUT 1200 LABELS quick COMMAND powercut --seeds 200)
 millrace_add_test(powercut_mutants TIMEOUT 1200 LABELS powercut COMMAND powercut --mutants)
 

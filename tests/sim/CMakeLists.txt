@@ -11,8 +11,7 @@ add_executable(sim_quorum ${sources})
 target_link_libraries(sim_quorum PRIVATE millrace_quorum_support millrace_metadata_log millrace_sim CLI11::CLI11)
 millrace_unity(sim_quorum)
 # Always the same seeds; ./dev soak takes fresh ones.
-millrace_add_test(sim_quorum TIMEOUT 1200 LABELS sim COMMAND sim_quorum --from 101 --seeds 100)
-millrace_add_test(sim_quorum_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_quorum --from 201 --seeds 300)
+millrace_add_test(sim_quorum_long TIMEOUT 1200 LABELS soak exhaustive COMMAND sim_quorum --from 101 --seeds 400)
 millrace_add_test(sim_quorum_failed_once TIMEOUT 1200 LABELS sim quick
   COMMAND sim_quorum --list ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
 
