@@ -56,11 +56,11 @@ SHORT_LIVES = {"producer.id.expiration.ms": 600_000, "transactional.id.expiratio
 
 @dataclasses.dataclass(frozen=True)
 class Stalls:
-    """The longest times from a record's send."""
+    """The longest times that a record has waited."""
 
-    write: Delay  # to its acknowledgement
-    read: Delay  # to a consumer that is never replaced
-    group_read: Delay  # to a group whose members are replaced at random times
+    write: Delay  # from its send to its acknowledgement
+    read: Delay  # from its acknowledgement to a consumer that is never replaced
+    group_read: Delay  # from its send to a group whose members are replaced at random times
     busy: float  # the share of the time in which the cores were not idle
 
     def __str__(self):

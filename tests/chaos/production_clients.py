@@ -51,7 +51,7 @@ def all_records(client, partitions):
 
 
 class Delay(typing.NamedTuple):
-    """How long one record has waited since it was sent, which was at a time since 1970."""
+    """How long one record has waited, and when it was sent, in seconds since 1970."""
 
     seconds: float = 0.0
     partition: str = ""
@@ -64,9 +64,9 @@ class Delay(typing.NamedTuple):
 class LongestDelay:
     longest = Delay()
 
-    def add(self, record):
+    def add(self, record, waits_since=None):
         sent = record.timestamp()[1] / 1000
-        if (seconds := time.time() - sent) > self.longest.seconds:
+        if (seconds := time.time() - (waits_since or sent)) > self.longest.seconds:
             self.longest = Delay(seconds, f"{record.topic()}-{record.partition()}", sent)
 
     def take(self):
@@ -157,10 +157,14 @@ class SmallProducers(Application):
         super().__init__(client, report)
         self.write_delay, self.read_delay = LongestDelay(), LongestDelay()
         self.sent, self.read, self.last_numbers = 0, 0, {}
+        self.acknowledged_at = {}  # of the unread clicks, by number
 
     def on_delivery(self, error, record):
         require_delivery(error, record)
         self.write_delay.add(record)
+        number = int(record.value())
+        if number > self.last_numbers.get((number % self.PRODUCERS, record.partition()), -1):
+            self.acknowledged_at[number] = time.time()
 
     def poll(self, consumer, seconds):
         end = time.monotonic() + seconds
@@ -171,7 +175,9 @@ class SmallProducers(Application):
                 assert number > self.last_numbers.get(source, -1), f"click {number} is doubled or out of order"
                 self.last_numbers[source] = number
                 self.read += 1
-                self.read_delay.add(record)
+                # The time before the acknowledgement is the producer's stall, and not the consumer's.
+                if acknowledged_at := self.acknowledged_at.pop(number, None):
+                    self.read_delay.add(record, acknowledged_at)
 
     def work(self):
         settings = self.client | {"socket.timeout.ms": 15_000}
