@@ -146,9 +146,11 @@ class KubernetesTest(unittest.TestCase):
         release = self.release
         [claim] = self.kubectl("get", "pvc", "-o", 'jsonpath={.items[?(@.status.phase=="Pending")].metadata.name}').stdout.split()
         self.kubectl("patch", "pvc", claim, "-p", json.dumps({"spec": {"volumeName": release.cluster.add_volume("node1").name}}))
+        # The scheduler would refuse a pod whose claim is not bound yet, and try it again only minutes later.
+        self.kubectl("wait", "--for=jsonpath={.status.phase}=Bound", f"pvc/{claim}")
         release.helm("install")
         wait_until(lambda: "PersistentVolume's node affinity" in self.kubectl("describe", "pods").stdout, "a pod cannot join its volume")
-        self.kubectl("delete", f"pvc/{claim}", f"pod/{claim.removeprefix('data-')}")
+        self.kubectl("delete", "--wait=false", f"pvc/{claim}", f"pod/{claim.removeprefix('data-')}")
         wait_until(lambda: len(release.ready_pods()) == 3, "all pods are ready")
 
     def test_outside_clients_a_bucket_and_new_certificates(self):
