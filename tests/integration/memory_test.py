@@ -50,7 +50,7 @@ class MemoryTest(unittest.TestCase):
         """All clients use one node of three."""
         cluster = QuorumCluster(self, 3)
         for node in cluster.nodes:
-            # On a busy machine only the crowded node waits for the CPU. It would be demoted, and these clients follow no leader.
+            # On a busy machine only the crowded node waits for the CPU. It would be demoted, and these clients cannot find a new leader.
             node.settings |= {"millrace.memory.bytes": limit, "millrace.slow.disk.threshold.ms": 0}
         cluster.start()
         leader = cluster.node(1)
