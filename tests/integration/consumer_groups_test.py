@@ -32,6 +32,9 @@ class ConsumerGroupsTest(unittest.TestCase):
 
     addCleanup = classmethod(lambda cls, *what, **options: cls.addClassCleanup(*what, **options))
 
+    def setUp(self):
+        self.cluster.elect_preferred_leaders()
+
     def members(self, client, group, load, count, **how):
         members = Members(self, self.cluster, client, group, load)
         for _ in range(count):

@@ -75,6 +75,9 @@ class GroupsTest(unittest.TestCase):
 
     addCleanup = classmethod(lambda cls, *what, **options: cls.addClassCleanup(*what, **options))
 
+    def setUp(self):
+        self.cluster.elect_preferred_leaders()  # librdkafka does not repeat a LeaveGroup that a former coordinator has refused
+
     def worker(self, group, **settings):
         worker = Worker(self.cluster.addresses(), group, **settings)
         worker.start()
