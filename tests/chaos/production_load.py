@@ -70,7 +70,7 @@ class Load:
         self.workers.start()
         self.workers.start()
         self.counters = counter_writers.CounterWriters(self.owner, cluster, "counters", {"librdkafka": 4}, pause_seconds=1)
-        self.overwriter = overwriter.Overwriter(self.owner, cluster)
+        self.overwriter = overwriter.Overwriter(self.owner, cluster, pause_seconds=0.5)
 
     def create(self, topics):
         greedy, keys = clients.GreedyWriter, clients.KeyWriter

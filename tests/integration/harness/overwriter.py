@@ -24,8 +24,8 @@ WAIT_SECONDS = 60
 class Overwriter:
     """Transaction N commits N as the value of one key. After it, another transaction writes ABORTED to all keys, and aborts."""
 
-    def __init__(self, test: unittest.TestCase, cluster: QuorumCluster) -> None:
-        self.test, self.cluster = test, cluster
+    def __init__(self, test: unittest.TestCase, cluster: QuorumCluster, pause_seconds: float = PAUSE_SECONDS) -> None:
+        self.test, self.cluster, self.pause_seconds = test, cluster, pause_seconds
         cluster.millrace(cluster.addresses(), "topic", "create", TOPIC, "-p", "3", "-r", "3", *(f"--config={each}" for each in CONFIGS))
         self.common = {"bootstrap.servers": cluster.addresses(), "reconnect.backoff.max.ms": 500, "log_level": 0, **client_settings.inherited()}
         self.committed = 0  # the number of the last transaction whose commit was acknowledged
@@ -56,7 +56,7 @@ class Overwriter:
         for key in keys:
             producer.produce(TOPIC, str(value), str(key))
         producer.flush(WAIT_SECONDS)
-        self.stopping.wait(PAUSE_SECONDS)
+        self.stopping.wait(self.pause_seconds)
 
     def commit(self, producer: confluent_kafka.Producer, number: int) -> None:
         self.send(producer, [number % KEYS], number)
