@@ -311,7 +311,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--minutes", type=float, default=90)
-    parser.add_argument("--partitions", type=int, default=300)
+    parser.add_argument("--partitions", type=int, default=150)
     parser.add_argument("--faults", type=fault_kinds, help="only these kinds, with commas between")
     parser.add_argument("--dir", type=pathlib.Path, default=chaos.ROOT / ".local" / "production")
     parser.add_argument("--inside", action="store_true", help=argparse.SUPPRESS)

@@ -51,23 +51,24 @@ def all_records(client, partitions):
 
 
 class Delay(typing.NamedTuple):
-    """How long one record has waited, and when it was sent, in seconds since 1970."""
+    """How long one record has waited, and when its wait began, in seconds since 1970."""
 
     seconds: float = 0.0
     partition: str = ""
-    sent: float = 0.0
+    since: float = 0.0
 
     def __str__(self):
-        return f"{self.seconds:.1f} s ({self.partition}, sent at {datetime.datetime.fromtimestamp(self.sent).time().isoformat('milliseconds')})"
+        since = datetime.datetime.fromtimestamp(self.since).time().isoformat("milliseconds")
+        return f"{self.seconds:.1f} s" + (f" ({self.partition}, since {since})" if self.partition else "")
 
 
 class LongestDelay:
     longest = Delay()
 
     def add(self, record, waits_since=None):
-        sent = record.timestamp()[1] / 1000
-        if (seconds := time.time() - (waits_since or sent)) > self.longest.seconds:
-            self.longest = Delay(seconds, f"{record.topic()}-{record.partition()}", sent)
+        since = waits_since or record.timestamp()[1] / 1000
+        if (seconds := time.time() - since) > self.longest.seconds:
+            self.longest = Delay(seconds, f"{record.topic()}-{record.partition()}", since)
 
     def take(self):
         longest, self.longest = self.longest, Delay()
@@ -76,6 +77,13 @@ class LongestDelay:
 
 def require_delivery(error, record):
     assert error is None, f"{partition_of(record)}: {error}"
+
+
+def poll_and_wake(producer):
+    """After a leader has moved, librdkafka can leave a retry unsent for a second (docs/limits.md). flush() wakes its threads."""
+    producer.poll(0)
+    if len(producer):
+        producer.flush(0)
 
 
 class Application(threading.Thread):
@@ -131,8 +139,8 @@ class NumberWriter(Application):
             while is_alive():
                 for partition in itertools.islice(turns, self.records_per_second // 5):
                     self.write(producer, partition, self.on_delivery)
-                producer.poll(0)
                 self.stopping.wait(0.2)
+                poll_and_wake(producer)
             assert producer.flush(WAIT_SECONDS) == 0, "records are not acknowledged"
 
     def check(self, client):
@@ -189,7 +197,7 @@ class SmallProducers(Application):
                 self.sent += 1
                 self.poll(consumer, 1 / self.RECORDS_PER_SECOND)
                 for producer in producers:
-                    producer.poll(0)
+                    poll_and_wake(producer)
             assert not any(producer.flush(WAIT_SECONDS) for producer in producers), "clicks are not acknowledged"
             deadline = time.monotonic() + WAIT_SECONDS / 2
             while self.read < self.sent and time.monotonic() < deadline:
