@@ -18,7 +18,7 @@ from runner.report import Outcome, Report
 OUTPUT_BYTES_MAX = 1_000_000
 SKIPPED_CASE = re.compile(r"""\bskipped (['"])(.*)\1$""", re.MULTILINE)  # as `unittest -v` prints it
 CPU_SECONDS = re.compile(r"^CPU seconds: (\d+) user, (\d+) system$", re.MULTILINE)  # see cmake/Tests.cmake
-PYTHON_ERROR = re.compile(r"^[\w.]+(?:Error|Exception|Expired): .{,300}", re.MULTILINE)
+PYTHON_ERROR = re.compile(r"^[\w.]*(?:Error|Exception|Expired)(?:: .{,300}|$)", re.MULTILINE)
 # The report says these things once for all runs of ctest.
 UNWANTED_LINE = re.compile(r"Internal ctest changing|Test project |Label Time Summary|Total Test time|\d+% tests passed|.* sec\*proc \(|$")
 

@@ -179,10 +179,10 @@ class QuorumCluster:
 
     def elect_preferred_leaders(self):
         """The cluster does this by itself 10 to 15 s after a restart, which would move a coordinator in the middle of the next test."""
-        def has_nothing_to_elect():
-            done = self.millrace(self.addresses(), "partition", "elect", "-o", "json", check=False)
-            return done.returncode == 0 and not json.loads(done.stdout)["items"]
-        harness.wait_until(has_nothing_to_elect, "the preferred leaders", 60)
+        def elect():
+            return self.millrace(self.addresses(), "partition", "elect", "-o", "json", check=False)
+        harness.wait_until(lambda: (done := elect()).returncode == 0 and not json.loads(done.stdout)["items"],
+                           lambda: f"the preferred leaders: {elect()}", 60)
 
     def lead(self, number):
         """Makes a voter the leader. A node that was just stopped may have to be unfenced first."""
