@@ -44,10 +44,10 @@ def memory_limit(node, limit_bytes, report):
 
 
 def machine_ticks():
-    """Returns the idle time and the total time of all cores."""
+    """Returns the idle time of all cores, the time that a hypervisor has stolen from them, and their total time."""
     ticks = [int(field) for field in pathlib.Path("/proc/stat").read_text().split()[1:9]]
     idle, waiting_for_io = ticks[3:5]
-    return idle + waiting_for_io, sum(ticks)
+    return idle + waiting_for_io, ticks[7], sum(ticks)
 
 
 def megabytes_in(files):

@@ -12,6 +12,7 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import math
+import operator
 import os
 import pathlib
 import random
@@ -41,6 +42,7 @@ MEMORY_BYTES = 512_000_000
 PASSWORD = "made-up"
 BASELINE_SECONDS = 75  # includes a change of the producers
 PLANNED_STALL_SECONDS = 1  # more than without a fault
+STOLEN_SHARE_MAX = 0.05  # if a hypervisor takes more of the cores' time, a stall says little about the cluster
 SLOW_NETWORK_BYTES_PER_SECOND = 500_000  # a capacity beside which this load is worth balancing
 CHAOS_FAULTS = ("kill", "pause", "replace_disk", "hung_volume", "packet_loss", "transfer", "demote", "crash_member", "crash_copier", "large_topic")
 PLANNED_CHANGES = ("rolling_restart", "turns", "move", "rebalance", "transfer", "demote", "large_topic")
@@ -62,9 +64,11 @@ class Stalls:
     read: Delay  # from its acknowledgement to a consumer that is never replaced
     group_read: Delay  # from its send to a group whose members are replaced at random times
     busy: float  # the share of the time in which the cores were not idle
+    stolen: float  # the share in which a hypervisor has withheld them
 
     def __str__(self):
-        return f"a write for {self.write}, a read for {self.read}, and a changing group for {self.group_read}, with the cores {self.busy:.0%} busy"
+        return (f"a write for {self.write}, a read for {self.read}, and a changing group for {self.group_read},"
+                f" with the cores {self.busy:.0%} busy and {self.stolen:.0%} stolen")
 
 
 class ProductionRun(chaos.Run):
@@ -79,6 +83,7 @@ class ProductionRun(chaos.Run):
         self.cluster = production_load.ClusterHandle(self.nodes, self.servers, self.directory)
         self.slowest_read = {}  # seconds, by kind of fault
         self.usual_stalls, self.rebalanced_partitions = None, 0
+        self.disturbed_changes = 0  # planned changes during which the cores were stolen
         faults = f" --faults {','.join(options.faults)}" if options.faults else ""
         print(f"the logs are in {self.directory}; to replay with another --dir: tests/chaos/production.py --seed {options.seed}"
               f" --minutes {options.minutes:g} --partitions {options.partitions}{faults}", flush=True)
@@ -178,13 +183,13 @@ class ProductionRun(chaos.Run):
                 yield kind
 
     def measure_stalls(self, load, action):
-        first, (idle_before, total_before) = len(self.history.acknowledged), node_resources.machine_ticks()
+        first, ticks_before = len(self.history.acknowledged), node_resources.machine_ticks()
         action()
-        idle, total = node_resources.machine_ticks()
+        idle, stolen, total = map(operator.sub, node_resources.machine_ticks(), ticks_before)
         write, read, group_read = load.take_delays()
         clock_offset = time.time() - time.monotonic()
         writes = (Delay(acknowledged - given, partition, given + clock_offset) for partition, *_, given, acknowledged in self.history.acknowledged[first:])
-        return Stalls(max([write, *writes]), read, group_read, 1 - (idle - idle_before) / (total - total_before))
+        return Stalls(max([write, *writes]), read, group_read, 1 - idle / total, stolen / total)
 
     def measure_usual_stalls(self, load):
         self.measure_stalls(load, lambda: chaos.wait(self.look, 30))  # of the clients' start
@@ -200,11 +205,14 @@ class ProductionRun(chaos.Run):
         stalls, usual = self.measure_stalls(load, action), self.usual_stalls
         write, read = stalls.write.seconds, stalls.read.seconds
         longer = max(write - usual.write.seconds, read - usual.read.seconds)
-        is_within = (longer <= (PLANNED_STALL_SECONDS if kind in PLANNED_CHANGES else chaos.STALL_SECONDS)
+        has_tight_limit = kind in PLANNED_CHANGES and stalls.stolen <= STOLEN_SHARE_MAX
+        is_within = (longer <= (PLANNED_STALL_SECONDS if has_tight_limit else chaos.STALL_SECONDS)
                      and stalls.group_read.seconds < usual.group_read.seconds + chaos.STALL_SECONDS)
         (self.note if is_within else self.problem)(f"{kind} has stalled {stalls}")
-        if kind in PLANNED_CHANGES:
+        if has_tight_limit:
             self.planned_stall = max(self.planned_stall, write, read)
+        elif kind in PLANNED_CHANGES:
+            self.disturbed_changes += 1
         self.slowest[kind] = max(write, self.slowest.get(kind, 0))
         self.slowest_read[kind] = max(read, self.slowest_read.get(kind, 0))
 
@@ -222,11 +230,14 @@ class ProductionRun(chaos.Run):
         self.attempt(self.report_resources, sampler)
         if counts["rebalance"] and not self.rebalanced_partitions:
             self.problem("no rebalance has changed a partition, so the run has not tested one")
+        if self.disturbed_changes > (planned := sum(counts[kind] for kind in PLANNED_CHANGES)) / 4:
+            self.problem(f"a hypervisor has stolen the cores during {self.disturbed_changes} of {planned} planned changes; use a quieter machine")
         for check in load.checks(counts.total()):
             self.note(f"{check.__qualname__} begins")
             self.attempt(check)
         print("slowest_read=" + ",".join(f"{kind}:{seconds:.1f}s" for kind, seconds in sorted(self.slowest_read.items())))
-        print(*(f"{name}={count}" for name, count in load.totals().items()), f"rebalanced={self.rebalanced_partitions}", flush=True)
+        print(*(f"{name}={count}" for name, count in load.totals().items()), f"rebalanced={self.rebalanced_partitions}",
+              f"disturbed_changes={self.disturbed_changes}", flush=True)
         return counts
 
     def report_resources(self, sampler):
