@@ -79,6 +79,10 @@ bool abandons_refused_offset_fetch(std::string_view name) {
   return is_librdkafka_consumer(name);
 }
 
+bool abandons_refused_coordinator_lookup(std::string_view name) {
+  return is_librdkafka(name);
+}
+
 bool aborts_on_unmatched_subscription(std::string_view name, std::string_view version) {
   const ClientRelease release = parse_client_release(version);
   return is_librdkafka(name) && release >= ClientRelease{2, 5, 0} &&

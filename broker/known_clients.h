@@ -21,6 +21,10 @@ namespace millrace::broker {
 /// librdkafka does (docs/decisions/0062-a-coordinator-moves.md).
 [[nodiscard]] bool abandons_refused_offset_fetch(std::string_view name);
 
+/// Whether the client's transactional producer can hang after COORDINATOR_NOT_AVAILABLE for a
+/// group, as that of librdkafka does (docs/decisions/0062-a-coordinator-moves.md).
+[[nodiscard]] bool abandons_refused_coordinator_lookup(std::string_view name);
+
 /// Whether the client aborts its application if a subscription matches none of its metrics, as
 /// librdkafka does from 2.5.0 to 2.5.2.
 [[nodiscard]] bool aborts_on_unmatched_subscription(std::string_view name,

@@ -7,6 +7,7 @@
 #include "broker/handler_support/internal_topics.h"
 #include "broker/handler_support/stale_lookups.h"
 #include "broker/handler_support/transaction_forwarding.h"
+#include "broker/known_clients.h"
 #include "broker/requests/controller_request.h"
 
 /// FindCoordinator: the node that leads the key's partition of __consumer_offsets or
@@ -32,6 +33,14 @@ Coordinator refused(KafkaError error, std::string message) {
   coordinator.port = -1;
   coordinator.error_code = error;
   coordinator.error_message = std::move(message);
+  return coordinator;
+}
+
+Coordinator located(NodeId node, const controller::Endpoint& endpoint) {
+  Coordinator coordinator;
+  coordinator.node_id = node;
+  coordinator.host = endpoint.host;
+  coordinator.port = endpoint.port;
   return coordinator;
 }
 
@@ -76,11 +85,21 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
     return refused(KafkaError::kCoordinatorNotAvailable,
                    fmt::format("this node may no longer lead {}-{}", kind.name, index));
   }
-  Coordinator coordinator;
-  coordinator.node_id = leader;
-  coordinator.host = at->host;
-  coordinator.port = at->port;
-  return coordinator;
+  return located(leader, *at);
+}
+
+/// While the group has no coordinator, a producer that would give up its lookup is sent to any
+/// node. That node refuses its TxnOffsetCommit, which the producer repeats with a new lookup.
+Coordinator find_group_leader(HandlerContext& context, const Call& call, const std::string& group,
+                              const std::string& why_no_topic) {
+  Coordinator found = find_leader_of(context, call, kOfGroups, group, why_no_topic);
+  if (found.error_code == KafkaError::kNone || !context.clients().is_producer(call.id.connection) ||
+      !abandons_refused_coordinator_lookup(context.clients().software(call.id.connection).name)) {
+    return found;
+  }
+  const NodeId node = context.metadata().controller_for(call.context.listener);
+  const controller::Endpoint* const at = context.metadata().endpoint(node, call.context.listener);
+  return at == nullptr ? found : located(node, *at);
 }
 
 Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type,
@@ -90,7 +109,7 @@ Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type
     case kGroup:
       if (!access.group(Operation::kDescribe, key))
         return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the group");
-      return find_leader_of(context, call, kOfGroups, key, why_no_topic);
+      return find_group_leader(context, call, key, why_no_topic);
     case kTransactionalId:
       if (!access.transactional_id(Operation::kDescribe, key)) {
         return refused(KafkaError::kTransactionalIdAuthorizationFailed,

@@ -62,6 +62,9 @@ class ClientSessions {
     return sessions_[connection].omits_fenced_until;
   }
 
+  /// Whether the connection has sent a request that only producers send.
+  bool& is_producer(ConnectionId connection) { return sessions_[connection].is_producer; }
+
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
   SaslSession* sasl(ConnectionId connection, const std::string& listener);
@@ -92,6 +95,7 @@ class ClientSessions {
     StaleLookups stale_lookups;
     SparedDisconnects spared_disconnects;
     MonotonicTime omits_fenced_until = MonotonicTime::min();
+    bool is_producer = false;
     std::unique_ptr<SaslSession> sasl;
   };
 

@@ -2,11 +2,13 @@
 """Transactions of stock clients on three nodes, and the commands of operators."""
 
 import json
+import threading
 import unittest
 
 import confluent_kafka
 import harness
 from harness import overwriter
+from harness.compression import sum_of_series
 from harness.copiers import Copiers
 from harness.quorum_cluster import QuorumCluster
 
@@ -54,6 +56,42 @@ class ExactlyOnceTest(unittest.TestCase):
         copiers.check()
         print(f"\ntransactions: {copiers.written} records copied exactly once by each client; programs that ended at an error: {copiers.failures}; "
               f"{compacted.committed} commits and as many aborts in a compacted topic")
+
+
+class CoordinatorTest(unittest.TestCase):
+    def test_librdkafka_sends_offsets_once_the_group_has_a_coordinator_again(self):
+        cluster = QuorumCluster(self, 3)
+        for node in cluster.nodes:
+            node.settings.update({"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1"})
+        cluster.start()
+        consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.addresses(), "group.id": "copiers", "log_level": 0})
+        offsets = [confluent_kafka.TopicPartition("in", 0, 7)]
+        consumer.committed(offsets, 30)  # creates the offsets topic
+        group = consumer.consumer_group_metadata()
+        consumer.close()  # its lookups would count below
+        coordinator = cluster.node(cluster.partitions("__consumer_offsets")[0]["leader_id"])
+        survivor = next(node for node in cluster.nodes if node is not coordinator)
+        cluster.create_on("in", [survivor.number])
+        coordinator.stop()
+        producer = confluent_kafka.Producer({"bootstrap.servers": survivor.address, "transactional.id": "copier", "log_level": 0})
+        producer.init_transactions(30)
+        producer.begin_transaction()
+        producer.produce("in", "copy")
+        self.assertEqual(producer.flush(30), 0)
+
+        def count_lookups():
+            return sum(sum_of_series(node.metrics(), 'kafka_network_requestmetrics_requests_total{request="FindCoordinator"')
+                       for node in cluster.nodes if node is not coordinator)
+        lookups = count_lookups()
+        sending = threading.Thread(target=producer.send_offsets_to_transaction, args=(offsets, group, 60), daemon=True)
+        sending.start()
+        harness.wait_until(lambda: count_lookups() >= lookups + 3, "the three lookups after which librdkafka would give up")
+        coordinator.start()
+        sending.join(60)
+        self.assertFalse(sending.is_alive(), "the producer hangs")
+        producer.commit_transaction(30)
+        [described] = cluster.items(cluster.addresses(), "group", "describe", "copiers")
+        self.assertEqual([row["committed_offset"] for row in described["partitions"]], [7])
 
 
 class OperatorTest(harness.NodeTest):

@@ -4,6 +4,7 @@
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/metadata.h"
 #include "tests/support/broker_harness/broker_harness.h"
+#include "tests/support/broker_harness/client_software.h"
 #include "tests/support/catch.h"
 
 namespace millrace::broker {
@@ -100,6 +101,23 @@ TEST_CASE("stale lookups: a coordinator without the lease does not name itself")
   broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
   REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).error_code ==
           kafka::KafkaError::kCoordinatorNotAvailable);
+}
+
+TEST_CASE("stale lookups: only a producer of librdkafka gets a coordinator without a lease") {
+  const auto [software, is_producer, expected] =
+      GENERATE(table<std::string, bool, kafka::KafkaError>(
+          {{"librdkafka", true, kafka::KafkaError::kNone},
+           {"librdkafka", false, kafka::KafkaError::kCoordinatorNotAvailable},
+           {"apache-kafka-java", true, kafka::KafkaError::kCoordinatorNotAvailable}}));
+  sim::BrokerHarness broker;
+  const auto find = find_group_of(NodeId(1), broker);
+  sim::identify_as(broker, software, "2.16.0");
+  kafka::MetadataRequest metadata;
+  metadata.topics.emplace().emplace_back().name = "__consumer_offsets";
+  metadata.allow_auto_topic_creation = is_producer;
+  broker.ask<kafka::MetadataResponse>(4, metadata);
+  broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
+  REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).error_code == expected);
 }
 
 TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {
