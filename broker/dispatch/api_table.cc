@@ -126,7 +126,8 @@ constexpr std::array kTable{
     entry<kafka::OffsetFetchRequest, start_offset_fetch>(kGroupsAndTopics),
     entry<kafka::FindCoordinatorRequest, start_find_coordinator>(
         kCoordinatorKeys,
-        "rejects the key type for the state of share groups, which only Kafka's brokers use"),
+        "rejects the key type for the state of share groups, which only Kafka's brokers use. "
+        "While a group has no coordinator, librdkafka's transactional producers get any node"),
     entry<kafka::JoinGroupRequest, start_join_group>(kGroups),
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),

@@ -366,7 +366,7 @@ class Gate {
 void start_produce(HandlerContext& context, Call call, ProduceRequest request) {
   const Token token = context.pending().next_token();
   const ConnectionId connection = call.id.connection;
-  context.clients().is_producer(connection) = true;
+  if (request.transactional_id) context.clients().is_transactional(connection) = true;
   auto producing = std::make_unique<PendingProduce>(std::move(call), request.acks);
   std::uint64_t batches = 0;
   for (const auto& topic : request.topic_data) batches += topic.partition_data.size();

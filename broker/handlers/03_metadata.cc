@@ -287,8 +287,6 @@ ToCreate list_to_create(HandlerContext& context, const Call& call, const Metadat
 }  // namespace
 
 void start_metadata(HandlerContext& context, Call call, MetadataRequest request) {
-  if (request.allow_auto_topic_creation && !is_from_admin_client(request))
-    context.clients().is_producer(call.id.connection) = true;
   ToCreate to_create = list_to_create(context, call, request);
   auto creating =
       std::make_unique<PendingAutoCreate>(std::move(call), std::move(request), to_create.denied);

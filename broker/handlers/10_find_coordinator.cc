@@ -89,11 +89,13 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
 }
 
 /// While the group has no coordinator, a producer that would give up its lookup is sent to any
-/// node. That node refuses its TxnOffsetCommit, which the producer repeats with a new lookup.
-Coordinator find_group_leader(HandlerContext& context, const Call& call, const std::string& group,
-                              const std::string& why_no_topic) {
+/// node. If that node refuses its TxnOffsetCommit, the producer begins a new lookup.
+Coordinator find_group_coordinator_or_any_node(HandlerContext& context, const Call& call,
+                                               const std::string& group,
+                                               const std::string& why_no_topic) {
   Coordinator found = find_leader_of(context, call, kOfGroups, group, why_no_topic);
-  if (found.error_code == KafkaError::kNone || !context.clients().is_producer(call.id.connection) ||
+  if (found.error_code == KafkaError::kNone ||
+      !context.clients().is_transactional(call.id.connection) ||
       !abandons_refused_coordinator_lookup(context.clients().software(call.id.connection).name)) {
     return found;
   }
@@ -109,7 +111,7 @@ Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type
     case kGroup:
       if (!access.group(Operation::kDescribe, key))
         return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the group");
-      return find_group_leader(context, call, key, why_no_topic);
+      return find_group_coordinator_or_any_node(context, call, key, why_no_topic);
     case kTransactionalId:
       if (!access.transactional_id(Operation::kDescribe, key)) {
         return refused(KafkaError::kTransactionalIdAuthorizationFailed,
@@ -188,6 +190,8 @@ bool any_key(const Call& call, const FindCoordinatorRequest& request, Predicate 
 
 void start_find_coordinator(HandlerContext& context, Call call, FindCoordinatorRequest request) {
   const MetadataView& metadata = context.metadata();
+  if (request.key_type == kTransactionalId)
+    context.clients().is_transactional(call.id.connection) = true;
   const CoordinatorTopic* const kind = topic_for(metadata, request.key_type);
   if (kind == nullptr) return answer(context, call, request);
   const controller::Topic* const topic = kind->in(metadata);

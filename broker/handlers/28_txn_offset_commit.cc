@@ -30,7 +30,7 @@ KafkaError map_txn_commit_error(KafkaError error, std::int16_t version) {
 
 void start_txn_offset_commit(HandlerContext& context, Call call,
                              kafka::TxnOffsetCommitRequest request) {
-  context.clients().is_producer(call.id.connection) = true;
+  context.clients().is_transactional(call.id.connection) = true;
   const Access access = context.access(call);
   GroupCoordinatorLookup place{KafkaError::kTransactionalIdAuthorizationFailed, {}};
   if (access.transactional_id(Operation::kWrite, request.transactional_id))

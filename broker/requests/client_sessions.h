@@ -62,8 +62,8 @@ class ClientSessions {
     return sessions_[connection].omits_fenced_until;
   }
 
-  /// Whether the connection has sent a request that only producers send.
-  bool& is_producer(ConnectionId connection) { return sessions_[connection].is_producer; }
+  /// Whether the connection has sent a request of a transactional producer.
+  bool& is_transactional(ConnectionId connection) { return sessions_[connection].is_transactional; }
 
   /// Returns the connection's SASL session, which lives as long as the connection, or null if the
   /// listener does not use SASL.
@@ -95,7 +95,7 @@ class ClientSessions {
     StaleLookups stale_lookups;
     SparedDisconnects spared_disconnects;
     MonotonicTime omits_fenced_until = MonotonicTime::min();
-    bool is_producer = false;
+    bool is_transactional = false;
     std::unique_ptr<SaslSession> sasl;
   };
 

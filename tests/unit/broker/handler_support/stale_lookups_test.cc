@@ -3,6 +3,8 @@
 #include "broker/handler_support/disconnects.h"
 #include "proto/kafka/messages/find_coordinator.h"
 #include "proto/kafka/messages/metadata.h"
+#include "proto/kafka/messages/produce.h"
+#include "proto/kafka/messages/txn_offset_commit.h"
 #include "tests/support/broker_harness/broker_harness.h"
 #include "tests/support/broker_harness/client_software.h"
 #include "tests/support/catch.h"
@@ -103,21 +105,32 @@ TEST_CASE("stale lookups: a coordinator without the lease does not name itself")
           kafka::KafkaError::kCoordinatorNotAvailable);
 }
 
-TEST_CASE("stale lookups: only a producer of librdkafka gets a coordinator without a lease") {
-  const auto [software, is_producer, expected] =
-      GENERATE(table<std::string, bool, kafka::KafkaError>(
-          {{"librdkafka", true, kafka::KafkaError::kNone},
-           {"librdkafka", false, kafka::KafkaError::kCoordinatorNotAvailable},
-           {"apache-kafka-java", true, kafka::KafkaError::kCoordinatorNotAvailable}}));
+TEST_CASE("stale lookups: a node without a lease names itself to librdkafka's transactions") {
+  const std::string software = GENERATE("librdkafka", "apache-kafka-java");
+  const std::string before = GENERATE("lookup", "commit", "transactional write", "write");
+  CAPTURE(software, before);
   sim::BrokerHarness broker;
   const auto find = find_group_of(NodeId(1), broker);
   sim::identify_as(broker, software, "2.16.0");
-  kafka::MetadataRequest metadata;
-  metadata.topics.emplace().emplace_back().name = "__consumer_offsets";
-  metadata.allow_auto_topic_creation = is_producer;
-  broker.ask<kafka::MetadataResponse>(4, metadata);
+  if (before == "lookup") {
+    auto find_transaction = find;
+    find_transaction.key_type = 1;
+    broker.ask<kafka::FindCoordinatorResponse>(1, find_transaction);
+  } else if (before == "commit") {
+    broker.ask<kafka::TxnOffsetCommitResponse>(3, kafka::TxnOffsetCommitRequest{});
+  } else {
+    kafka::ProduceRequest produce;
+    produce.acks = -1;
+    if (before != "write") produce.transactional_id = "copier";
+    broker.ask<kafka::ProduceResponse>(7, produce);
+  }
   broker.shard(0).on_message(broker.now(), {Lease{broker.now().mono}});
-  REQUIRE(broker.ask<kafka::FindCoordinatorResponse>(1, find).error_code == expected);
+  const auto response = broker.ask<kafka::FindCoordinatorResponse>(1, find);
+  if (software == "librdkafka" && before != "write") {
+    REQUIRE(response.node_id == NodeId(1));
+  } else {
+    REQUIRE(response.error_code == kafka::KafkaError::kCoordinatorNotAvailable);
+  }
 }
 
 TEST_CASE("stale lookups: a later cut does not inherit the count of a connection") {
