@@ -2,6 +2,7 @@
 """Unmodified clients push their metrics (KIP-714), and a real Prometheus scrapes them from /metrics/clients."""
 
 import re
+import signal
 import subprocess
 import sys
 import unittest
@@ -95,9 +96,11 @@ class FailoverTest(unittest.TestCase):
         java = JavaApplication(self, cluster.addresses(), "orders")
         java.send(20_000)
         harness.wait_until(lambda: telemetry.total(cluster.nodes, COUNTERS[1]) == 20, "the first errors")
+        java.process.send_signal(signal.SIGSTOP)  # after a push that gets no response, Java waits for five minutes
         lost = max(cluster.nodes, key=lambda node: telemetry.total([node], COUNTERS[1]))
         counted = telemetry.total([lost], COUNTERS[1])
         lost.kill()
+        java.process.send_signal(signal.SIGCONT)
         others = [node for node in cluster.nodes if node is not lost]
         before = telemetry.total(others, COUNTERS[0])
         harness.wait_until(lambda: java.send(1) and telemetry.total(others, COUNTERS[0]) > before, "a push to another node", 90, pause=0.2)
