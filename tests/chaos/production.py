@@ -185,7 +185,7 @@ class ProductionRun(chaos.Run):
     def measure_stalls(self, load, action):
         first, ticks_before = len(self.history.acknowledged), node_resources.machine_ticks()
         action()
-        idle, stolen, total = map(operator.sub, node_resources.machine_ticks(), ticks_before)
+        idle, stolen, total = map(operator.sub, node_resources.machine_ticks(), ticks_before, strict=True)
         write, read, group_read = load.take_delays()
         clock_offset = time.time() - time.monotonic()
         writes = (Delay(acknowledged - given, partition, given + clock_offset) for partition, *_, given, acknowledged in self.history.acknowledged[first:])
