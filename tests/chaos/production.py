@@ -42,6 +42,8 @@ MEMORY_BYTES = 512_000_000
 PASSWORD = "made-up"
 BASELINE_SECONDS = 75  # includes a change of the producers
 PLANNED_STALL_SECONDS = 1  # more than without a fault
+# A fault can lose a member's leave. Its session of 45 s then begins again at the new coordinator, and once more when the old one returns.
+GROUP_STALL_SECONDS = chaos.STALL_SECONDS + 2 * 45
 STOLEN_SHARE_MAX = 0.05  # if a hypervisor takes more of the cores' time, a stall says little about the cluster
 SLOW_NETWORK_BYTES_PER_SECOND = 500_000  # a capacity beside which this load is worth balancing
 CHAOS_FAULTS = ("kill", "pause", "replace_disk", "hung_volume", "packet_loss", "transfer", "demote", "crash_member", "crash_copier", "large_topic")
@@ -207,7 +209,7 @@ class ProductionRun(chaos.Run):
         longer = max(write - usual.write.seconds, read - usual.read.seconds)
         has_tight_limit = kind in PLANNED_CHANGES and stalls.stolen <= STOLEN_SHARE_MAX
         is_within = (longer <= (PLANNED_STALL_SECONDS if has_tight_limit else chaos.STALL_SECONDS)
-                     and stalls.group_read.seconds < usual.group_read.seconds + chaos.STALL_SECONDS)
+                     and stalls.group_read.seconds < usual.group_read.seconds + GROUP_STALL_SECONDS)
         (self.note if is_within else self.problem)(f"{kind} has stalled {stalls}")
         if has_tight_limit:
             self.planned_stall = max(self.planned_stall, write, read)
