@@ -127,7 +127,8 @@ constexpr std::array kTable{
     entry<kafka::FindCoordinatorRequest, start_find_coordinator>(
         kCoordinatorKeys,
         "rejects the key type for the state of share groups, which only Kafka's brokers use. "
-        "While a group has no coordinator, librdkafka's transactional producers get any node"),
+        "While a group has no coordinator, librdkafka's transactional producers get any node, "
+        "and a connection on which librdkafka has given up its lookup is closed"),
     entry<kafka::JoinGroupRequest, start_join_group>(kGroups),
     entry<kafka::HeartbeatRequest, start_heartbeat>(kGroups),
     entry<kafka::LeaveGroupRequest, start_leave_group>(kGroups),

@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "broker/dispatch/api_table.h"
+#include "broker/handler_support/disconnects.h"
 #include "broker/handlers/18_api_versions.h"
 #include "broker/handlers/36_sasl_authenticate.h"
 #include "broker/share/messages.h"
@@ -83,6 +84,7 @@ void RequestDispatcher::close_connection(RequestId id, std::string reason) {
 
 void RequestDispatcher::on_connection_closed(ConnectionId connection) {
   handlers_.clients().on_connection_closed(connection);
+  handlers_.abandoned_lookups().forget(connection);
   for (const Token token : handlers_.pending().on_connection_closed(connection))
     handlers_.producer_ids().cancel(token);
   handlers_.fetch_sessions().on_connection_closed(connection);
@@ -113,6 +115,7 @@ void RequestDispatcher::on_records_checked(RecordsChecked checked) {
 
 void RequestDispatcher::on_tick() {
   handlers_.pending().on_tick(shard_.now.mono);
+  close_after_abandoned_lookups(handlers_);
   const ZoneTrafficTables bytes = std::exchange(handlers_.zone_traffic(), {});
   if (!bytes.topics.empty() && shard_.config.add_zone_traffic)
     shard_.config.add_zone_traffic(bytes);
@@ -136,8 +139,7 @@ void RequestDispatcher::close_revoked_sessions() {
     // A client that changes its own password first gets that response, which closes the connection.
     const Call* const pending = handlers_.pending().only_call_of(connection);
     if (pending != nullptr && alters_credentials(*pending)) continue;
-    close_connection({connection, kNoRequest},
-                     fmt::format("user '{}' was deleted or has another password", user));
+    handlers_.close(connection, fmt::format("user '{}' was deleted or has another password", user));
   }
 }
 

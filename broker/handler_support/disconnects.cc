@@ -33,4 +33,21 @@ bool may_reach_new_leader(HandlerContext& context, const Call& call) {
   return now - first >= kStoppedNodesDisconnectTime;
 }
 
+void close_after_abandoned_lookups(HandlerContext& context) {
+  AbandonedLookups& lookups = context.abandoned_lookups();
+  if (!lookups.has_suspects() || awaits_renewal(context.metadata())) return;
+  const Duration silence = have_doubted_nodes_stopped(context.metadata())
+                               ? kStoppedNodesDisconnectTime
+                               : AbandonedLookups::kSilence;
+  for (const ConnectionId connection : lookups.find_silent_since(context.now().mono - silence)) {
+    if (context.pending().has_request_of(connection)) continue;
+    lookups.forget(connection);
+    // A share consumer does not give up, and would lose its acquired records.
+    if (context.share_connections().contains(connection)) continue;
+    context.close(connection,
+                  "a group had no coordinator, and librdkafka may wait for a connection to "
+                  "close before it looks again; no action is needed");
+  }
+}
+
 }  // namespace millrace::broker

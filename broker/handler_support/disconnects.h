@@ -18,4 +18,8 @@ inline constexpr Duration kStoppedNodesDisconnectTime = std::chrono::minutes(1);
 /// with a retriable error where it cannot serve the request.
 [[nodiscard]] bool may_reach_new_leader(HandlerContext& context, const Call& call);
 
+/// Closes the connections on which librdkafka has abandoned a lookup, so that the client repeats
+/// it.
+void close_after_abandoned_lookups(HandlerContext& context);
+
 }  // namespace millrace::broker

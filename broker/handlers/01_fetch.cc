@@ -405,6 +405,7 @@ void serve_fetch(HandlerContext& context, FetchCall&& fetch) {
 }  // namespace
 
 void start_fetch(HandlerContext& context, Call call, FetchRequest request) {
+  context.abandoned_lookups().forget(call.id.connection);
   const Duration wait = std::clamp<Duration>(std::chrono::milliseconds(request.max_wait_ms),
                                              Duration(0), kFetchWaitMax);
   admit_and_serve(context, {std::move(call), std::move(request), context.now().mono + wait},

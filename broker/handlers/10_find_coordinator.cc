@@ -89,19 +89,29 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
 }
 
 /// While the group has no coordinator, a producer that would give up its lookup is sent to any
-/// node. If that node refuses its TxnOffsetCommit, the producer begins a new lookup.
+/// node. If that node refuses its TxnOffsetCommit, the producer begins a new lookup. A producer
+/// that the node does not recognize gets the error, and is disconnected when it gives up.
 Coordinator find_group_coordinator_or_any_node(HandlerContext& context, const Call& call,
                                                const std::string& group,
                                                const std::string& why_no_topic) {
+  const ConnectionId connection = call.id.connection;
   Coordinator found = find_leader_of(context, call, kOfGroups, group, why_no_topic);
-  if (found.error_code == KafkaError::kNone ||
-      !context.clients().is_transactional(call.id.connection) ||
-      !abandons_refused_coordinator_lookup(context.clients().software(call.id.connection).name)) {
+  if (!abandons_refused_coordinator_lookup(context.clients().software(connection).name))
     return found;
+  if (found.error_code != KafkaError::kNone && context.clients().is_transactional(connection)) {
+    const MetadataView& metadata = context.metadata();
+    NodeId node = metadata.controller_for(call.context.listener);
+    if (node == kNoNode) node = metadata.self();  // all nodes are fenced
+    const controller::Broker* const broker = metadata.image().broker(node);
+    if (const auto* const at = broker ? find_endpoint(*broker, call.context.listener) : nullptr)
+      found = located(node, *at);
   }
-  const NodeId node = context.metadata().controller_for(call.context.listener);
-  const controller::Endpoint* const at = context.metadata().endpoint(node, call.context.listener);
-  return at == nullptr ? found : located(node, *at);
+  if (found.error_code == KafkaError::kNone) {
+    context.abandoned_lookups().forget(connection);
+  } else {
+    context.abandoned_lookups().on_refused(connection, context.now().mono);
+  }
+  return found;
 }
 
 Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type,

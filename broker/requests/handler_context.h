@@ -11,6 +11,7 @@
 #include "broker/fetch/session_cache.h"
 #include "broker/limits.h"
 #include "broker/partition/messages.h"
+#include "broker/requests/abandoned_lookups.h"
 #include "broker/requests/access.h"
 #include "broker/requests/api_entry.h"
 #include "broker/requests/client_sessions.h"
@@ -51,6 +52,7 @@ class HandlerContext {
   [[nodiscard]] Access access(const Call& call) { return {config().authorizer, call, &audit_}; }
   [[nodiscard]] AuditTrail& audit() { return audit_; }
   [[nodiscard]] ClientSessions& clients() { return clients_; }
+  [[nodiscard]] AbandonedLookups& abandoned_lookups() { return abandoned_lookups_; }
   [[nodiscard]] SessionCache& fetch_sessions() { return fetch_sessions_; }
   [[nodiscard]] TelemetrySessions& telemetry() { return telemetry_; }
   /// The open connections that have tried to open a share session.
@@ -106,6 +108,11 @@ class HandlerContext {
   void reply_nothing(const Call& call) { send_reply(call, {Reply::Kind::kNone, {}, {}}); }
   /// Closes the connection without a response; `reason` goes to the log.
   void close(const Call& call, std::string reason);
+  /// Closes a connection without regard to a request.
+  void close(ConnectionId connection, std::string reason) {
+    shard_.output.replies.emplace_back(RequestId{connection, kNoRequest},
+                                       Reply{Reply::Kind::kClose, {}, std::move(reason)});
+  }
   void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
   void send_reply(const Call& call, Reply reply);
 
@@ -118,6 +125,7 @@ class HandlerContext {
   ZoneTrafficTables zone_traffic_;
   AuditTrail audit_;
   ClientSessions clients_{shard_, counters_};
+  AbandonedLookups abandoned_lookups_;
   SessionCache fetch_sessions_;
   TelemetrySessions telemetry_{shard_};
   std::set<ConnectionId> share_connections_;

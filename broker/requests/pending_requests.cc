@@ -59,6 +59,11 @@ std::set<Token> PendingRequests::on_connection_closed(ConnectionId connection) {
   return std::move(closed.mapped());
 }
 
+bool PendingRequests::has_request_of(ConnectionId connection) const {
+  const auto found = by_connection_.find(connection);
+  return found != by_connection_.end() && !found->second.empty();
+}
+
 const Call* PendingRequests::only_call_of(ConnectionId connection) const {
   const auto found = by_connection_.find(connection);
   if (found == by_connection_.end() || found->second.size() != 1) return nullptr;

@@ -37,6 +37,7 @@ class PendingRequests {
   /// Removes the connection's requests, and returns their tokens.
   std::set<Token> on_connection_closed(ConnectionId connection);
 
+  [[nodiscard]] bool has_request_of(ConnectionId connection) const;
   /// Returns the connection's only pending request, or null if there are none or several.
   [[nodiscard]] const Call* only_call_of(ConnectionId connection) const;
   [[nodiscard]] std::optional<MonotonicTime> next_deadline() const;

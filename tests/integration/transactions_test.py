@@ -59,39 +59,69 @@ class ExactlyOnceTest(unittest.TestCase):
 
 
 class CoordinatorTest(unittest.TestCase):
-    def test_librdkafka_sends_offsets_once_the_group_has_a_coordinator_again(self):
-        cluster = QuorumCluster(self, 3)
+    """librdkafka sends offsets while the group's coordinator is stopped."""
+
+    def setUp(self):
+        self.cluster = cluster = QuorumCluster(self, 3)
         for node in cluster.nodes:
             node.settings.update({"offsets.topic.replication.factor": "1", "offsets.topic.num.partitions": "1"})
         cluster.start()
         consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.addresses(), "group.id": "copiers", "log_level": 0})
-        offsets = [confluent_kafka.TopicPartition("in", 0, 7)]
-        consumer.committed(offsets, 30)  # creates the offsets topic
-        group = consumer.consumer_group_metadata()
-        consumer.close()  # its lookups would count below
-        coordinator = cluster.node(cluster.partitions("__consumer_offsets")[0]["leader_id"])
-        survivor = next(node for node in cluster.nodes if node is not coordinator)
-        cluster.create_on("in", [survivor.number])
-        coordinator.stop()
-        producer = confluent_kafka.Producer({"bootstrap.servers": survivor.address, "transactional.id": "copier", "log_level": 0})
+        self.offsets = [confluent_kafka.TopicPartition("in", 0, 7)]
+        consumer.committed(self.offsets, 30)  # creates the offsets topic
+        self.group = consumer.consumer_group_metadata()
+        consumer.close()  # its lookups would be counted
+        self.coordinator = cluster.node(cluster.partitions("__consumer_offsets")[0]["leader_id"])
+        self.survivors = [node for node in cluster.nodes if node is not self.coordinator]
+        cluster.create_on("in", [self.survivors[0].number])
+        cluster.create_on("other", [self.survivors[1].number])
+        self.coordinator.stop()
+
+    def start_transaction(self, settings):
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.survivors[0].address, "transactional.id": "copier", "log_level": 0,
+                                             **settings})
         producer.init_transactions(30)
         producer.begin_transaction()
-        producer.produce("in", "copy")
-        self.assertEqual(producer.flush(30), 0)
+        return producer
 
-        def count_lookups():
-            return sum(sum_of_series(node.metrics(), 'kafka_network_requestmetrics_requests_total{request="FindCoordinator"')
-                       for node in cluster.nodes if node is not coordinator)
-        lookups = count_lookups()
-        sending = threading.Thread(target=producer.send_offsets_to_transaction, args=(offsets, group, 60), daemon=True)
+    def count_requests(self, name):
+        return sum(sum_of_series(node.metrics(), f'kafka_network_requestmetrics_requests_total{{request="{name}"') for node in self.survivors)
+
+    def send_offsets_and_commit(self, producer):
+        lookups = self.count_requests("FindCoordinator")
+        sending = threading.Thread(target=producer.send_offsets_to_transaction, args=(self.offsets, self.group, 60), daemon=True)
         sending.start()
-        harness.wait_until(lambda: count_lookups() >= lookups + 3, "the three lookups after which librdkafka would give up")
-        coordinator.start()
+        harness.wait_until(lambda: self.count_requests("FindCoordinator") >= lookups + 3, "the three lookups after which librdkafka would give up")
+        self.coordinator.start()
         sending.join(60)
         self.assertFalse(sending.is_alive(), "the producer hangs")
         producer.commit_transaction(30)
-        [described] = cluster.items(cluster.addresses(), "group", "describe", "copiers")
+        [described] = self.cluster.items(self.cluster.addresses(), "group", "describe", "copiers")
         self.assertEqual([row["committed_offset"] for row in described["partitions"]], [7])
+
+    def test_librdkafka_sends_offsets_once_the_group_has_a_coordinator_again(self):
+        producer = self.start_transaction({})
+        producer.produce("in", "copy")
+        self.assertEqual(producer.flush(30), 0)
+        self.send_offsets_and_commit(producer)
+
+    def test_librdkafka_sends_offsets_after_a_lookup_on_a_new_connection(self):
+        statistics = []
+        producer = self.start_transaction({"linger.ms": 50_000, "statistics.interval.ms": 200, "stats_cb": statistics.append})
+        for topic in ("in", "other"):
+            producer.list_topics(topic, 30)
+
+        def are_connections_idle():
+            producer.poll(0)
+            idle_us = [each["txidle"] for each in json.loads(statistics[-1])["brokers"].values() if each["state"] == "UP"] if statistics else []
+            return min(idle_us, default=0) > 2_000_000
+        harness.wait_until(are_connections_idle, "idle connections")  # a lookup uses the most recently used one, to the second
+        connections = self.count_requests("ApiVersions")
+        for topic in ("in", "other"):  # one of the two leaders gets a new connection, and no record before the commit
+            producer.produce(topic, "copy")
+        harness.wait_until(lambda: self.count_requests("ApiVersions") > connections, "the new connection")
+        self.send_offsets_and_commit(producer)
+        self.assertIn("a group had no coordinator", "".join(node.log_text() for node in self.survivors))
 
 
 class OperatorTest(harness.NodeTest):
