@@ -2,8 +2,9 @@
 
 #include "broker/requests/handler_context.h"
 
-/// A node without the lease closes connections, because its clients would otherwise keep requesting
-/// metadata from it. But a closed connection also has a cost: clients authenticate again, and
+/// When a node closes a connection to make its client look for a leader or coordinator again: a
+/// client would keep requesting metadata from a node without the lease, and librdkafka abandons
+/// refused lookups. But a closed connection also has a cost: clients authenticate again, and
 /// librdkafka can deadlock when it has lost all connections.
 namespace millrace::broker {
 
