@@ -29,17 +29,18 @@ void RequestDispatcher::on_request(RequestId id, const RequestContext& client, S
         {client.principal, "SSL", client.client_host, client.listener, ""});
   kafka::Reader reader(std::move(frame));
   auto start = kafka::decode_request_start(reader);
-  if (!start) return close_connection(id, "malformed request header: " + start.error().message);
+  if (!start)
+    return handlers_.close_connection(id, "malformed request header: " + start.error().message);
   call.api = start->api == nullptr ? nullptr : find_api(start->header.request_api_key);
   call.version = start->header.request_api_version;
   call.correlation_id = start->header.correlation_id;
   if (call.api == nullptr) {
-    return close_connection(
+    return handlers_.close_connection(
         id, fmt::format("API key {} is not supported{}", start->header.request_api_key,
                         client.is_authenticated ? "" : "; the client is not authenticated"));
   }
   if (auto reason = check_authentication(call, sasl))
-    return close_connection(id, std::move(*reason));
+    return handlers_.close_connection(id, std::move(*reason));
   if (!start->supported) return reject_version(call);
   // Responses to other clients, such as DescribeGroups, repeat the client id.
   call.context.client_id = as_utf8(start->header.client_id.value_or(""));
@@ -62,8 +63,9 @@ void RequestDispatcher::reject_version(const Call& call) {
   if (call.api->key == kafka::ApiKey::kApiVersions)
     return reply_to_unsupported_api_versions(handlers_, call);
   const kafka::ApiInfo& api = call.api->info();
-  close_connection(call.id, fmt::format("UNSUPPORTED_VERSION: {} {} is not served, {} to {} are",
-                                        api.name, call.version, api.min, api.max));
+  handlers_.close_connection(
+      call.id, fmt::format("UNSUPPORTED_VERSION: {} {} is not served, {} to {} are", api.name,
+                           call.version, api.min, api.max));
 }
 
 void RequestDispatcher::dispatch(Call call, kafka::Reader& body) {
@@ -76,10 +78,6 @@ void RequestDispatcher::dispatch(Call call, kafka::Reader& body) {
   } else {
     call.api->start(handlers_, std::move(call), body);
   }
-}
-
-void RequestDispatcher::close_connection(RequestId id, std::string reason) {
-  shard_.output.replies.emplace_back(id, Reply{Reply::Kind::kClose, {}, std::move(reason)});
 }
 
 void RequestDispatcher::on_connection_closed(ConnectionId connection) {
@@ -139,7 +137,8 @@ void RequestDispatcher::close_revoked_sessions() {
     // A client that changes its own password first gets that response, which closes the connection.
     const Call* const pending = handlers_.pending().only_call_of(connection);
     if (pending != nullptr && alters_credentials(*pending)) continue;
-    handlers_.close(connection, fmt::format("user '{}' was deleted or has another password", user));
+    handlers_.close_connection({connection, kNoRequest},
+                               fmt::format("user '{}' was deleted or has another password", user));
   }
 }
 

@@ -54,7 +54,6 @@ class RequestDispatcher {
   std::optional<std::string> check_authentication(const Call& call, SaslSession* sasl) const;
   void reject_version(const Call& call);
   void dispatch(Call call, kafka::Reader& body);
-  void close_connection(RequestId id, std::string reason);
   void close_revoked_sessions();
 
   ShardContext& shard_;

@@ -44,9 +44,10 @@ void close_after_abandoned_lookups(HandlerContext& context) {
     lookups.forget(connection);
     // A share consumer does not give up, and would lose its acquired records.
     if (context.share_connections().contains(connection)) continue;
-    context.close(connection,
-                  "a group had no coordinator, and librdkafka may wait for a connection to "
-                  "close before it looks again; no action is needed");
+    context.close_connection(
+        {connection, kNoRequest},
+        "a group had no coordinator, and librdkafka may wait for a connection to "
+        "close before it looks again; no action is needed");
   }
 }
 

@@ -88,29 +88,36 @@ Coordinator find_leader_of(HandlerContext& context, const Call& call, const Coor
   return located(leader, *at);
 }
 
-/// While the group has no coordinator, a producer that would give up its lookup is sent to any
-/// node. If that node refuses its TxnOffsetCommit, the producer begins a new lookup. A producer
-/// that the node does not recognize gets the error, and is disconnected when it gives up.
-Coordinator find_group_coordinator_or_any_node(HandlerContext& context, const Call& call,
-                                               const std::string& group,
-                                               const std::string& why_no_topic) {
-  const ConnectionId connection = call.id.connection;
-  Coordinator found = find_leader_of(context, call, kOfGroups, group, why_no_topic);
-  if (!abandons_refused_coordinator_lookup(context.clients().software(connection).name))
-    return found;
-  if (found.error_code != KafkaError::kNone && context.clients().is_transactional(connection)) {
-    const MetadataView& metadata = context.metadata();
-    NodeId node = metadata.controller_for(call.context.listener);
-    if (node == kNoNode) node = metadata.self();  // all nodes are fenced
-    const controller::Broker* const broker = metadata.image().broker(node);
-    if (const auto* const at = broker ? find_endpoint(*broker, call.context.listener) : nullptr)
-      found = located(node, *at);
-  }
+/// Names the node that Metadata names as the controller, or this one while all nodes are fenced.
+std::optional<Coordinator> find_any_node(const MetadataView& metadata, const Call& call) {
+  NodeId node = metadata.controller_for(call.context.listener);
+  if (node == kNoNode) node = metadata.self();
+  const controller::Broker* const broker = metadata.image().broker(node);
+  const auto* const at = broker ? find_endpoint(*broker, call.context.listener) : nullptr;
+  if (at == nullptr) return std::nullopt;
+  return located(node, *at);
+}
+
+void track_lookup(HandlerContext& context, ConnectionId connection, const Coordinator& found) {
   if (found.error_code == KafkaError::kNone) {
     context.abandoned_lookups().forget(connection);
   } else {
     context.abandoned_lookups().on_refused(connection, context.now().mono);
   }
+}
+
+/// While the group has no coordinator, a producer that would give up its lookup is sent to any
+/// node. If that node refuses its TxnOffsetCommit, the producer begins a new lookup. A producer
+/// that the node does not recognize gets the error, and is disconnected when it gives up.
+Coordinator find_group_coordinator(HandlerContext& context, const Call& call,
+                                   const std::string& group, const std::string& why_no_topic) {
+  const ConnectionId connection = call.id.connection;
+  Coordinator found = find_leader_of(context, call, kOfGroups, group, why_no_topic);
+  if (!abandons_refused_coordinator_lookup(context.clients().software(connection).name))
+    return found;
+  if (found.error_code != KafkaError::kNone && context.clients().is_transactional(connection))
+    found = find_any_node(context.metadata(), call).value_or(found);
+  track_lookup(context, connection, found);
   return found;
 }
 
@@ -121,7 +128,7 @@ Coordinator find(HandlerContext& context, const Call& call, std::int8_t key_type
     case kGroup:
       if (!access.group(Operation::kDescribe, key))
         return refused(KafkaError::kGroupAuthorizationFailed, "not allowed to use the group");
-      return find_group_coordinator_or_any_node(context, call, key, why_no_topic);
+      return find_group_coordinator(context, call, key, why_no_topic);
     case kTransactionalId:
       if (!access.transactional_id(Operation::kDescribe, key)) {
         return refused(KafkaError::kTransactionalIdAuthorizationFailed,

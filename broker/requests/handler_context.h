@@ -108,10 +108,9 @@ class HandlerContext {
   void reply_nothing(const Call& call) { send_reply(call, {Reply::Kind::kNone, {}, {}}); }
   /// Closes the connection without a response; `reason` goes to the log.
   void close(const Call& call, std::string reason);
-  /// Closes a connection without regard to a request.
-  void close(ConnectionId connection, std::string reason) {
-    shard_.output.replies.emplace_back(RequestId{connection, kNoRequest},
-                                       Reply{Reply::Kind::kClose, {}, std::move(reason)});
+  /// Like close(), but counts no error: `id` is of a request that no handler has, or kNoRequest.
+  void close_connection(RequestId id, std::string reason) {
+    shard_.output.replies.emplace_back(id, Reply{Reply::Kind::kClose, {}, std::move(reason)});
   }
   void send_frame(const Call& call, Result<BytesChain> frame, bool is_last);
   void send_reply(const Call& call, Reply reply);

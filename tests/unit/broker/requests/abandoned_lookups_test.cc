@@ -92,6 +92,15 @@ TEST_CASE("abandoned lookups: a share consumer keeps its connection") {
   REQUIRE_FALSE(client.is_closed_after(kAfterSilence));
 }
 
+TEST_CASE("abandoned lookups: a node that has just lost its lease waits for the renewal") {
+  Client client;
+  client.fail_lookups(AbandonedLookups::kAttempts);
+  REQUIRE_FALSE(client.is_closed_after(AbandonedLookups::kSilence - milliseconds(200)));
+  client.broker.shard(0).on_message(client.broker.now(), {Lease{client.broker.now().mono}});
+  REQUIRE_FALSE(client.is_closed_after(kLeaseRenewalTime - milliseconds(200)));
+  REQUIRE(client.is_closed_after(milliseconds(600)));
+}
+
 TEST_CASE("abandoned lookups: a node whose peers have stopped waits a minute") {
   Client client;
   client.fail_lookups(AbandonedLookups::kAttempts);
