@@ -190,8 +190,9 @@ Command topic_copy_command() {
           "both topics have as many. "
           "It writes in transactions together with its progress, so the same command continues "
           "after an interruption, and later copies only new "
-          "records. Nothing is deleted from SOURCE. A dead letter that cannot go back is reported, "
-          "and the exit code is 1.",
+          "records. Nothing is deleted from SOURCE. The exit code is 1 if a dead letter cannot go "
+          "back, an open transaction holds back records, or records were deleted since the last "
+          "run.",
       .argument = {.name = "SOURCE [TARGET]",
                    .text = "the topics to read and to write",
                    .min = 1,

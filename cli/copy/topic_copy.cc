@@ -20,6 +20,25 @@ std::string origin_topic_of(const Record& record) {
   return origin ? origin->topic : "";
 }
 
+std::vector<Problem> problems_of(const Consumer::Gaps& gaps, const std::string& source) {
+  std::vector<Problem> problems;
+  if (gaps.held_back > 0) {
+    const bool is_one = gaps.held_back == 1;
+    problems.push_back({ExitCode::kFailed, "OPEN_TRANSACTION", source,
+                        fmt::format("{} partition{} of {} {} end, because a transaction was open",
+                                    gaps.held_back, is_one ? "" : "s", source,
+                                    is_one ? "was not read to its" : "were not read to their"),
+                        "the same command copies the rest when the transaction has ended"});
+  }
+  if (gaps.deleted > 0) {
+    problems.push_back(
+        {ExitCode::kFailed, "OFFSET_OUT_OF_RANGE", source,
+         fmt::format("the copy lacks records that were deleted from {} since its last run", source),
+         "later runs do not report them again; copy more often, or raise the topic's retention"});
+  }
+  return problems;
+}
+
 }  // namespace
 
 Outcome TopicCopy::run() {
@@ -47,6 +66,7 @@ Outcome TopicCopy::run() {
                          : "; the same command then continues";
     outcome.errors.push_back(std::move(done).error());
   }
+  outcome.errors.append_range(problems_of(parts_.consumer->gaps(), source));
   if (kept_letters_ > 0) {
     outcome.errors.push_back(
         {ExitCode::kFailed, "NO_ORIGIN", source,
@@ -64,11 +84,8 @@ Answer<void> TopicCopy::copy_to_end() {
   using Event = RecordSource::Event;
   Consumer& consumer = *parts_.consumer;
   // A relative --offset would begin elsewhere in the next run.
-  for (const auto& [partition, offset] : consumer.start_offsets()) {
-    parts_.progress[partition].on_read(offset);
-    parts_.progress[partition].plan = parts_.plan;
-    advanced_.insert(partition);
-  }
+  advance_to(consumer.start_offsets());
+  for (const std::int32_t partition : advanced_) parts_.progress[partition].plan = parts_.plan;
   CLI_TRY(commit());
   std::vector<Record> batch;
   bool is_due = !parts_.limit.time || parts_.limit.exits_at_end(wall_now());
@@ -86,8 +103,19 @@ Answer<void> TopicCopy::copy_to_end() {
     CLI_TRY(commit());
     commit_at = Clock::now() + kCommitInterval;
   }
-  if (is_complete_) consumer.on_ends_reached();
+  if (is_complete_) {
+    consumer.on_ends_reached();
+    // Otherwise the next run would report deleted transaction markers as missing records.
+    advance_to(consumer.open_ends());
+  }
   return commit();
+}
+
+void TopicCopy::advance_to(const PartitionOffsets& offsets) {
+  for (const auto& [partition, offset] : offsets) {
+    parts_.progress[partition].on_read(offset);
+    advanced_.insert(partition);
+  }
 }
 
 Answer<bool> TopicCopy::copy_batch(std::vector<Record>& batch) {
@@ -106,10 +134,7 @@ Answer<bool> TopicCopy::copy_batch(std::vector<Record>& batch) {
   }));
   if (!is_whole) return false;
   for (Record& record : matches) CLI_TRY(copy_record(std::move(record)));
-  for (const auto& [partition, end] : ends) {
-    parts_.progress[partition].on_read(end);
-    advanced_.insert(partition);
-  }
+  advance_to(ends);
   return true;
 }
 

@@ -47,6 +47,7 @@ class TopicCopy {
 
  private:
   Answer<void> copy_to_end();
+  void advance_to(const PartitionOffsets& offsets);
   /// Returns false after an interrupt, and has then sent nothing of the batch.
   Answer<bool> copy_batch(std::vector<Record>& batch);
   Answer<void> copy_record(Record record);

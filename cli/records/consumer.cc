@@ -57,7 +57,8 @@ Answer<std::int64_t> Consumer::resolve(std::int32_t partition, std::int64_t offs
   if (resumed == options_.resumed.end())
     return offset < 0 ? list_offset(partition, offset) : offset;
   CLI_LET(log_start, list_offset(partition, RD_KAFKA_OFFSET_BEGINNING));
-  if (log_start > resumed->second) {
+  if (log_start > resumed->second && is_below_limit(resumed->second)) {
+    ++gaps_.deleted;
     warn(fmt::format("offsets {} to {} of {}/{} were deleted before they were read",
                      resumed->second, log_start - 1, options_.topic, partition));
   }
@@ -143,12 +144,27 @@ Answer<void> Consumer::check_topic(TopicMonitor::State state) const {
                   is_recreated ? "run the command again to read the new topic" : ""});
 }
 
+bool Consumer::is_below_limit(std::int64_t offset) const {
+  return !options_.limit.offset || offset < options_.limit.offset->value();
+}
+
+PartitionOffsets Consumer::open_ends() const {
+  PartitionOffsets ends = behind_stable_end_;
+  for (const auto& [partition, end] : reached_ends_) ends[partition] = end;
+  std::erase_if(ends, [&](const auto& each) { return at_limit_.contains(each.first); });
+  return ends;
+}
+
 void Consumer::on_ends_reached() {
-  for (const auto partition : started_) {
-    const std::int64_t end = reached_ends_[partition];
-    if (!at_limit_.contains(partition) &&
-        end < options_.limit.offset.value_or(Offset(INT64_MAX)).value())
-      warn(rd_open_transaction_warning(handle_.get(), options_.topic, partition, end, timeout_));
+  for (const auto& [partition, end] : open_ends()) {
+    if (!is_below_limit(end)) continue;
+    auto warning =
+        rd_open_transaction_warning(handle_.get(), options_.topic, partition, end, timeout_);
+    // A transaction may have ended since the last fetch, or have begun beyond the wanted end.
+    const auto wanted = options_.ends.find(partition);
+    if (wanted == options_.ends.end() ? warning.has_value() : end < wanted->second)
+      ++gaps_.held_back;
+    warn(std::move(warning));
   }
 }
 

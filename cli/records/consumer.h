@@ -30,6 +30,12 @@ class Consumer final : public RecordSource {
     PartitionOffsets ends{};        // these partitions stop before these offsets
   };
 
+  /// The numbers of partitions in which a part of the range was not read.
+  struct Gaps {
+    int deleted = 0;    // the log start is beyond Options::resumed
+    int held_back = 0;  // by an open transaction; on_ends_reached() counts them
+  };
+
   /// With a `monitor`, the consumer fails when the topic is deleted.
   static Answer<std::unique_ptr<Consumer>> open(const Globals& globals, Options options,
                                                 std::optional<TopicMonitor> monitor = {});
@@ -43,6 +49,9 @@ class Consumer final : public RecordSource {
   void on_ends_reached() override;
   /// Requires: Options::resolves_offsets.
   [[nodiscard]] const PartitionOffsets& start_offsets() const { return start_offsets_; }
+  /// Where reading has ended in the partitions that have not stopped at a limit.
+  [[nodiscard]] PartitionOffsets open_ends() const;
+  [[nodiscard]] const Gaps& gaps() const { return gaps_; }
 
  private:
   Consumer(const Globals& globals, Options options)
@@ -51,6 +60,7 @@ class Consumer final : public RecordSource {
   Answer<void> start_partition(std::int32_t partition, std::int64_t offset);
   Answer<PartitionOffsets> first_offsets();
   Answer<std::int64_t> resolve(std::int32_t partition, std::int64_t offset);
+  [[nodiscard]] bool is_below_limit(std::int64_t offset) const;
   Answer<void> check_topic(TopicMonitor::State state) const;
   Answer<std::int64_t> list_offset(std::int32_t partition, std::int64_t timestamp);
   Answer<Event> on_message(const rd_kafka_message_t& message, Record& record);
@@ -72,6 +82,7 @@ class Consumer final : public RecordSource {
       nullptr, rd_kafka_queue_destroy};
   PartitionOffsets start_offsets_;
   PartitionOffsets reached_ends_;
+  Gaps gaps_;
   std::map<std::int32_t, PartitionLimit> limits_;
   std::set<std::int32_t> started_;
   std::set<std::int32_t> at_end_;

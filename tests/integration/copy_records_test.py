@@ -226,6 +226,41 @@ class CopyTest(RecordsTest):
             process.send_signal(signal.SIGINT)
             self.assertRegex(process.communicate(timeout=harness.COMMAND_SECONDS)[1], "to 3 of .* were deleted before they were read")
 
+    def test_a_copy_that_an_open_transaction_holds_back_fails(self):
+        self.create_both(2)
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.node.address, "transactional.id": self.source})
+        producer.init_transactions(60)
+        self.write(self.source, [{"value": "before", "partition": partition} for partition in (0, 1)])
+        producer.begin_transaction()
+        producer.produce(self.source, "open", partition=1)
+        self.assertEqual(producer.flush(60), 0)
+        self.write(self.source, [{"value": "behind", "partition": 1}])
+        for options in (("--dry-run",), (), ("--until", "@+1s", "--dry-run", "--name", "timed")):
+            done = self.copy(self.target, *options, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, "(?s) 2 records.*1 partition of .* was not read to its end")
+        for options in (("--until", "1"), ("-p", "0"), ("-p", "1", "--offset", "3"), ("-X", "isolation.level=read_uncommitted")):
+            self.copy(self.target, "--dry-run", "--name", "whole", *options)
+        producer.commit_transaction(60)
+        harness.wait_until(lambda: len(self.read(self.source)) == 4, "the transaction's marker")
+        self.assertIn("copied 2 records", self.copy(self.target).stderr)
+        self.assertEqual(self.read(self.target), self.read(self.source))
+        self.node.millrace("topic", "delete-records", self.source, "--before", "end", "--yes")
+        self.assertNotIn("deleted", self.copy(self.target).stderr, "only the marker is gone")
+
+    def test_a_copy_fails_once_for_records_that_were_deleted_since_its_last_run(self):
+        self.create_both(1)
+        self.write(self.source, [{"value": "first"}])
+        self.copy(self.target)
+        self.copy(self.target, "--until", "1")
+        self.write(self.source, [{"value": "deleted"}, {"value": "last"}])
+        self.node.millrace("topic", "delete-records", self.source, "--before", "2", "--yes")
+        done = self.copy(self.target, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertRegex(done.stderr, "(?s)offsets 1 to 1 .*copied 1 record .*the copy lacks records")
+        self.copy(self.target)
+        self.copy(self.target, "--until", "1")
+
     def test_an_added_partition_is_copied_from_its_start(self):
         self.create_both(1)
         self.copy(self.target, "--offset", "end")
