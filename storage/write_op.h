@@ -94,7 +94,8 @@ struct SealSegmentOp {
   std::vector<std::uint8_t> offset_index;
   std::vector<std::uint8_t> time_index;
   Waiter waiter = Waiter::kNone;
-  bool is_tail = false;  // the files keep their entries before these
+  bool is_tail = false;               // the files keep their entries before these
+  std::uint64_t unindexed_bytes = 0;  // at most this much of the segment is not in the old files
 };
 
 /// Replaces a small file as a whole: written beside it, synced, renamed, directory synced; reports

@@ -258,7 +258,7 @@ void WriterThread::work_on_jobs(bool is_finishing, bool last) {
   if (finish_job_) {
     std::exchange(finish_job_, nullptr)(*writer_);
     job_out_ = false;
-    is_large_checkpoint_out_ = false;
+    checkpoint_syncs_ = 0;
     checkpoint_pacer_.reset();
   }
   if (checkpoint_pacer_ && is_checkpoint_urgent(is_finishing))
@@ -302,7 +302,7 @@ void WriterThread::begin_checkpoint(bool is_finishing) {
   auto checkpoint = writer_->start_checkpoint();
   if (!checkpoint) return;
   job_out_ = true;
-  is_large_checkpoint_out_ = checkpoint->estimated_syncs() > kStopCheckpointSyncsMax;
+  checkpoint_syncs_ = checkpoint->estimated_syncs();
   last_checkpoint_ = std::chrono::steady_clock::now();
   checkpointed_bytes_ = writer_->counters().bytes_written;
   checkpointed_rounds_ = writer_->counters().rounds;
@@ -321,7 +321,9 @@ void WriterThread::begin_checkpoint(bool is_finishing) {
 
 /// Operations that are not in the journal yet may need the space that the checkpoint frees.
 void WriterThread::maybe_abandon_checkpoint() {
-  if (!is_large_checkpoint_out_ || round_out_ || is_round_postponed_ || !removals_.empty() ||
+  const bool saves_time = checkpoint_syncs_ > kStopCheckpointSyncsMax &&
+                          writer_->unindexed_bytes() < checkpoint_syncs_ * kReadBytesPerSync;
+  if (!saves_time || round_out_ || is_round_postponed_ || !removals_.empty() ||
       writer_->has_unrecorded_operations())
     return;
   has_abandoned_checkpoint_ = true;

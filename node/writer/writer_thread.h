@@ -44,9 +44,11 @@ class WriterThread {
   using Deliver = absl::AnyInvocable<void(std::vector<storage::WriterEvent>)>;
   /// Gets the result of DirectoryWriter::take_removed_logs(), in a turn.
   using OnRemoved = absl::AnyInvocable<void(std::vector<TopicPartitionId>)>;
-  /// A stop abandons a checkpoint with more syncs. The journal has everything, and the next start
-  /// replays it in less time than the checkpoint would take.
+  /// A stop abandons a checkpoint with more syncs, if that costs the next start less time. The
+  /// start then replays the journal, and reads the records that the index files lack.
   static constexpr std::size_t kStopCheckpointSyncsMax = 3'000;
+  /// About how much a disk reads in the time that a checkpoint needs for each sync.
+  static constexpr std::uint64_t kReadBytesPerSync = 64 << 10;
 
   using WriterTask = absl::AnyInvocable<void(storage::DirectoryWriter&) &&>;
 
@@ -137,8 +139,8 @@ class WriterThread {
   std::unique_ptr<storage::CommitRound> round_without_space_;  // out, and waits to run again
   std::chrono::steady_clock::time_point retry_round_at_;
   bool job_out_ = false;
-  WriterTask finish_job_;                              // waits until no round is out
-  bool is_large_checkpoint_out_ = false;               // a stop would abandon the job
+  WriterTask finish_job_;             // waits until no round is out
+  std::size_t checkpoint_syncs_ = 0;  // estimated for the job; 0 if that is no checkpoint
   std::shared_ptr<CheckpointPacer> checkpoint_pacer_;  // of the job, until that is urgent
   bool last_checkpoint_begun_ = false;
   std::chrono::steady_clock::time_point last_checkpoint_ = std::chrono::steady_clock::now();

@@ -31,7 +31,8 @@ class WriteQueue {
   }
   void save_indexes(const LogSegment& segment, SealSegmentOp::Waiter waiter) {
     add(SealSegmentOp{ref_, segment.files, segment.bytes, segment.index->encode_offsets(),
-                      segment.index->encode_times(), waiter, segment.index->is_tail()});
+                      segment.index->encode_times(), waiter, segment.index->is_tail(),
+                      segment.bytes - segment.saved_bytes});
   }
   void delete_files(std::vector<std::string> paths, Offset log_start) {
     if (!paths.empty()) add(DeleteSegmentsOp{ref_, {}, log_start, std::move(paths)});

@@ -165,6 +165,7 @@ void DirectoryWriter::execute(WriterLog& log, SealSegmentOp& op) {
   deferred_[op.segment->path(".index")] = {std::move(op.offset_index), op.is_tail};
   deferred_[op.segment->path(".timeindex")] = {std::move(op.time_index), op.is_tail};
   state->sealed_at = op.size;
+  unindexed_bytes_ += op.unindexed_bytes;
   checkpoint_awaited_ = checkpoint_awaited_ || op.waiter != SealSegmentOp::Waiter::kNone;
   // A compaction will return the space that the checkpoint borrows.
   may_borrow_space_ = may_borrow_space_ || op.waiter == SealSegmentOp::Waiter::kCompaction;
@@ -275,6 +276,7 @@ std::unique_ptr<Checkpoint> DirectoryWriter::start_checkpoint() {
   if (is_checkpoint_running_ || !changing_.empty() || fenced_) return nullptr;
   is_checkpoint_running_ = true;
   bytes_checkpointed_ = counters_.bytes_written;
+  unindexed_bytes_in_checkpoint_ = unindexed_bytes_;
   releasable_filling_ =
       file_changes_.needs_journal() ? std::nullopt : std::optional(journal_.filling());
   has_later_operations_ = is_round_running_ || has_unrecorded_operations();
@@ -307,6 +309,7 @@ void DirectoryWriter::complete_checkpoint(Checkpoint& checkpoint) {
     return checkpoint.restore(logs_, deferred_);
   }
   checkpoint.complete(logs_, events_);
+  unindexed_bytes_ -= unindexed_bytes_in_checkpoint_;
   const Status& written = checkpoint.offsets_status();
   if (!written && written.error().code == ErrorCode::kNoSpace) return;
   if (!check(written)) return;

@@ -132,6 +132,9 @@ class DirectoryWriter {
   [[nodiscard]] bool is_checkpoint_urgent() const;
   /// Whether small files, such as the indexes of a full segment, wait for one.
   [[nodiscard]] bool has_deferred_files() const { return !deferred_.empty(); }
+  /// At most how much of the segments a start would read, because their index files wait for the
+  /// running or the next checkpoint.
+  [[nodiscard]] std::uint64_t unindexed_bytes() const { return unindexed_bytes_; }
   /// Nothing when one or a batch of file changes is running, or the directory is fenced.
   std::unique_ptr<Checkpoint> start_checkpoint();
   void finish_checkpoint(std::unique_ptr<Checkpoint> checkpoint);
@@ -203,6 +206,8 @@ class DirectoryWriter {
   std::vector<TopicPartitionId> recorded_removals_;
   JournalRecord spare_record_;  // empty; the next round reuses its memory
   DeferredFiles deferred_;
+  std::uint64_t unindexed_bytes_ = 0;
+  std::uint64_t unindexed_bytes_in_checkpoint_ = 0;  // of those, when the last one began
   OffsetCheckpoints offset_checkpoints_;
   PendingFileChanges file_changes_;
   std::vector<WriterEvent> events_;

@@ -149,11 +149,15 @@ class MemoryTest(unittest.TestCase):
             node.start()
 
     def test_a_clean_restart_leaves_unchanged_logs_alone(self):
-        partitions = 200 * TENTHS
+        """With so many replicas, a stop would abandon its checkpoint if they were small."""
+        partitions = 2000 if harness.LONG else 600
         node = self.start({}, partitions)
-        requests = [produce_request("t", range(partitions), record_batch(10_000, producer=1, sequence=sequence)) for sequence in range(10)]
-        for request in requests:
-            self.connect(node).produce(request)
+
+        def produce(sequence):
+            return self.connect(node).produce(produce_request("t", range(partitions), record_batch(10_000, producer=1, sequence=sequence)))
+
+        for sequence in range(50):
+            produce(sequence)
 
         def stop_and_list_files():
             self.assertEqual(node.stop(), 0)
@@ -164,7 +168,7 @@ class MemoryTest(unittest.TestCase):
         read_bytes = node.process_counter("io", "rchar") // partitions
         print(f"a start with {partitions} replicas reads {read_bytes} bytes for each")
         self.assertLess(read_bytes, 32 << 10)
-        self.assertEqual(self.connect(node).produce(requests[5]), [5] * partitions)
+        self.assertEqual(produce(45), [45] * partitions)
         self.assertEqual(stop_and_list_files(), before)
 
     def test_the_loops_follow_the_cpu_set_and_the_api_shows_the_memory(self):
