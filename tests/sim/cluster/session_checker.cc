@@ -145,7 +145,10 @@ void SessionChecker::compare(const Scan& before, const Scan& fetched, const Scan
         known.high_watermark != kNoOffset &&
         (known.high_watermark < std::min(first.high_watermark, last.high_watermark) ||
          known.log_start < std::min(first.log_start, last.log_start));
-    const bool lacks_error = first.error != KafkaError::kNone && first.error == last.error;
+    // Only a read finds a storage error, and a full response leaves partitions unread.
+    const bool may_be_unread = has_records && first.error == KafkaError::kKafkaStorageError;
+    const bool lacks_error =
+        first.error != KafkaError::kNone && first.error == last.error && !may_be_unread;
     const bool lacks_records =
         !has_records && first.records_end != kNoOffset && last.records_end != kNoOffset;
     int& rounds = suspicious_rounds_[index];

@@ -108,9 +108,9 @@ void SimShareMember::fetch() {
   request.max_records = only_acknowledges ? 0 : static_cast<std::int32_t>(random_.between(1, 60));
   request.max_wait_ms = only_acknowledges ? 0 : 500;
   request.share_acquire_mode = static_cast<std::int8_t>(random_.below(2));
+  earliest_lock_end_ = scheduler().now() + kLockDuration;
   std::optional<Tenure> tenure;
-  if (const auto epoch = queue_.current_epoch_on(node_))
-    tenure = {*epoch, scheduler().now() + kLockDuration};
+  if (const auto epoch = queue_.current_epoch_on(node_)) tenure = {*epoch, earliest_lock_end_};
   fetcher_.ask<kafka::ShareFetchResponse>(
       node_, kShareVersion, request,
       [this, tenure, fetched_at = tenure ? queue_.oracle.now() : 0](auto response) {
@@ -144,10 +144,11 @@ void SimShareMember::on_fetched(const kafka::ShareFetchResponse& response,
 void SimShareMember::take(const kafka::ShareFetchResponse::PartitionData& data,
                           ShareOracle::Moment fetched_at) {
   held_.clear();
-  held_since_ = scheduler().now();
+  // A lock can end while its response waits for the acknowledgements of the same request.
+  earliest_failure_ = std::min(scheduler().now(), earliest_lock_end_);
   for (const auto& each : data.acquired_records) {
     const broker::AcquiredRange range{each.first_offset, each.last_offset + 1, each.delivery_count};
-    queue_.oracle.on_delivered(range, fetched_at, held_since_);
+    queue_.oracle.on_delivered(range, fetched_at, scheduler().now());
     const Offset middle = range.first + random_.between(1, range.end - range.first);
     held_.push_back({{range.first, middle, range.delivery_count}});
     if (middle < range.end) held_.push_back({{middle, range.end, range.delivery_count}});
@@ -203,7 +204,7 @@ void SimShareMember::on_acknowledged(KafkaError error) {
     queue_.oracle.violate(fmt::format("Q2: {} has lost offsets from {} on before their locks ended",
                                       id_, held_.front().range.first.value()));
   for (const auto& [range, type] : held_) {
-    if (error == KafkaError::kNone) queue_.oracle.on_confirmed(range, type, held_since_);
+    if (error == KafkaError::kNone) queue_.oracle.on_confirmed(range, type, earliest_failure_);
   }
   std::erase_if(held_, [&](const Held& each) {
     return error != KafkaError::kNone || each.type != AcknowledgeType::kRenew;

@@ -80,8 +80,9 @@ class SimShareMember {
   std::int32_t member_epoch_ = 0;
   NodeId node_;
   std::int32_t session_epoch_ = 0;
-  std::vector<Held> held_;  // ascending
-  MonotonicTime held_since_;
+  std::vector<Held> held_;           // ascending
+  MonotonicTime earliest_lock_end_;  // of the records of the last fetch
+  MonotonicTime earliest_failure_;   // of the delivery of `held_`
   std::optional<Tenure> tenure_;
   kafka::KafkaError last_error_ = kafka::KafkaError::kNone;
 };

@@ -34,14 +34,14 @@ void ShareOracle::on_sent(const broker::AcquiredRange& range, AcknowledgeType ty
 }
 
 void ShareOracle::on_confirmed(const broker::AcquiredRange& range, AcknowledgeType type,
-                               MonotonicTime held_since) {
+                               MonotonicTime earliest_failure) {
   if (type == AcknowledgeType::kRenew) return;
   for (Offset offset = range.first; offset < range.end; offset = offset + 1) {
     Record& record = records_[offset];
     if (type == AcknowledgeType::kRelease) {
       record.released_at = now();
       record.released_count = range.delivery_count;
-      record.earliest_due = held_since + backoff_.after(range.delivery_count);
+      record.earliest_due = earliest_failure + backoff_.after(range.delivery_count);
     } else if (record.finished_at == 0) {
       record.finished_at = now();
       ++confirmed_records_;

@@ -30,9 +30,9 @@ class ShareOracle {
   /// the latest acknowledgements.
   void on_delivered(const broker::AcquiredRange& range, Moment fetched_at, MonotonicTime time);
   void on_sent(const broker::AcquiredRange& range, broker::AcknowledgeType type);
-  /// `held_since` is when the member got the records, so no backoff has begun earlier.
+  /// No backoff of this delivery has begun before `earliest_failure`.
   void on_confirmed(const broker::AcquiredRange& range, broker::AcknowledgeType type,
-                    MonotonicTime held_since);
+                    MonotonicTime earliest_failure);
   /// Checks that a member has accepted or rejected these records, which the group has finished.
   void check_finished(Offset first, Offset end) const;
   /// Checks that the records whose only finish was a rejection have a dead letter, from `first` on.
