@@ -6,6 +6,7 @@ data, which installs the real package, and then the real boot step. A volume is 
 
 import base64
 import contextlib
+import fcntl
 import json
 import os
 import pathlib
@@ -14,6 +15,7 @@ import subprocess
 import time
 import urllib.request
 import uuid
+from collections.abc import Callable, Iterator
 
 import cloud
 import fake_tools
@@ -202,6 +204,15 @@ class Account(cloud.Cloud):
 
     def pause(self, seconds):
         time.sleep(seconds * TIMER_SECONDS / 30)
+
+    @contextlib.contextmanager
+    def hold_calls(self, operation: str) -> Iterator[Callable[[], bool]]:
+        """The instances' calls of that operation wait until the end of the context. Yields a function that says whether one waits."""
+        path = self.directory / f"{operation}.gate"
+        with open(path, "w") as gate:
+            fcntl.flock(gate, fcntl.LOCK_EX)
+            yield lambda: path.stat().st_size > 0
+            path.unlink()
 
     def settle(self):
         """The nodes do that themselves."""

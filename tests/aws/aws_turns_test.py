@@ -125,9 +125,23 @@ class TurnsTest(unittest.TestCase):
             self.check_an_update_that_fails_at(node)
         self.watch.finish()
 
+    def check_a_rollback_during_a_run_of_the_timer(self):
+        """The node reads its new launch template, and the stack's status only after the rollback."""
+        instance, fail = self.stack.instance(1), fail_once_at("Node1")
+        with self.account.hold_calls("describe-stacks") as is_waiting:
+            def fail_when_seen(name):
+                if name == "Node1":
+                    harness.wait_until(is_waiting, "a node to ask for the stack's status", 60)
+                fail(name)
+            self.stack.after_resource = fail_when_seen
+            self.deploy(self.template, InstanceType="m7i.xlarge", check=False)
+        instance.run("flock /run/millrace-aws.lock true")  # waits for the end of that run
+        self.assertNotIn("begins to replace", instance.console())
+
     @harness.long_only
     def test_a_cancelled_update_stops_no_node(self):
         self.create()
+        self.check_a_rollback_during_a_run_of_the_timer()
         for resource, reverse in (("Node1", False), ("Node2", True), ("Node3", False), ("Rollout", True)):
             fail = fail_once_at(resource)
 

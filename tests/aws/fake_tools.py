@@ -236,7 +236,15 @@ def real_aws(directory, command, service, operation, *words):
     return code
 
 
+def pass_gate(directory: pathlib.Path, operation: str) -> None:
+    """Waits while Account.hold_calls() holds the operation."""
+    with contextlib.suppress(FileNotFoundError), open(directory / f"{operation}.gate", "r+") as gate:
+        print("waiting", file=gate, flush=True)
+        fcntl.flock(gate, fcntl.LOCK_SH)
+
+
 def aws(directory, service, operation, *words):
+    pass_gate(directory, operation)
     with account_state(directory) as state:
         command = state.get("real_aws")
     if command:

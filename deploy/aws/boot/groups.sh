@@ -53,11 +53,24 @@ outdated_instance() {
   [ "$old" = "$new" ] || echo "$instance"
 }
 
-# Prints why no node may change now; nothing if the stack's latest operation has succeeded or was rolled back.
+# Whether the settings or a launch template have another version than this run has read. Reads the groups again.
+has_stack_changed() {
+  local version groups=$NODE_GROUPS
+  version=$(call_aws ssm get-parameters --names "/millrace/$STACK/wanted" --output json | jq -r '.Parameters[0].Version')
+  read_groups
+  [ "$version $(jq -c 'map(.version)' <<<"$NODE_GROUPS")" != "$WANTED_VERSION $(jq -c 'map(.version)' <<<"$groups")" ]
+}
+
+# Prints why no node may change now; nothing if the stack's latest operation has succeeded or was rolled back. A rollback
+# may have ended since this run has read the stack's wishes.
 stack_obstacle() {
   local status
   status=$(call_aws cloudformation describe-stacks --stack-name "$STACK_ID" --query 'Stacks[0].StackStatus' --output text)
-  [[ $status == *_COMPLETE ]] || echo "the stack has the status $status"
+  if [[ $status != *_COMPLETE ]]; then
+    echo "the stack has the status $status"
+  elif has_stack_changed; then
+    echo "the stack has just changed"
+  fi
 }
 
 # Prints why the next instance of this node would not come up with its package; nothing if that cannot be told.

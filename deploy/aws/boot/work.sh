@@ -103,11 +103,8 @@ carry_out_work() {
 # The previous holder of the turn may have failed with the settings since this run has read the reports. It forgets that
 # when the settings change.
 has_previous_holder_failed() {
-  local version
   rm -f "$SCRATCH/reports"
-  [ -z "$(refusal_of_wanted_settings)" ] || return 0
-  version=$(call_aws ssm get-parameters --names "/millrace/$STACK/wanted" --output json | jq -r '.Parameters[0].Version')
-  [ "$version" != "$WANTED_VERSION" ]
+  [ -n "$(refusal_of_wanted_settings)" ] || has_stack_changed
 }
 
 # A node that has never been started, or has been down for long, needs no turn: the work may be what brings it up.
