@@ -53,12 +53,13 @@ outdated_instance() {
   [ "$old" = "$new" ] || echo "$instance"
 }
 
-# Whether the settings or a launch template have another version than this run has read. Reads the groups again.
-has_stack_changed() {
+# Prints an obstacle if the settings or a launch template have another version than this run has read.
+change_obstacle() {
   local version groups=$NODE_GROUPS
   version=$(call_aws ssm get-parameters --names "/millrace/$STACK/wanted" --output json | jq -r '.Parameters[0].Version')
   read_groups
-  [ "$version $(jq -c 'map(.version)' <<<"$NODE_GROUPS")" != "$WANTED_VERSION $(jq -c 'map(.version)' <<<"$groups")" ]
+  [ "$version $(jq -c 'map(.version)' <<<"$NODE_GROUPS")" = "$WANTED_VERSION $(jq -c 'map(.version)' <<<"$groups")" ] ||
+    echo "the stack has just changed"
 }
 
 # Prints why no node may change now; nothing if the stack's latest operation has succeeded or was rolled back. A rollback
@@ -66,11 +67,7 @@ has_stack_changed() {
 stack_obstacle() {
   local status
   status=$(call_aws cloudformation describe-stacks --stack-name "$STACK_ID" --query 'Stacks[0].StackStatus' --output text)
-  if [[ $status != *_COMPLETE ]]; then
-    echo "the stack has the status $status"
-  elif has_stack_changed; then
-    echo "the stack has just changed"
-  fi
+  if [[ $status == *_COMPLETE ]]; then change_obstacle; else echo "the stack has the status $status"; fi
 }
 
 # Prints why the next instance of this node would not come up with its package; nothing if that cannot be told.

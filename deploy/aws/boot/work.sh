@@ -104,7 +104,7 @@ carry_out_work() {
 # when the settings change.
 has_previous_holder_failed() {
   rm -f "$SCRATCH/reports"
-  [ -n "$(refusal_of_wanted_settings)" ] || has_stack_changed
+  [ -n "$(refusal_of_wanted_settings)" ] || [ -n "$(change_obstacle)" ]
 }
 
 # A node that has never been started, or has been down for long, needs no turn: the work may be what brings it up.
