@@ -145,8 +145,10 @@ void SessionChecker::compare(const Scan& before, const Scan& fetched, const Scan
         known.high_watermark != kNoOffset &&
         (known.high_watermark < std::min(first.high_watermark, last.high_watermark) ||
          known.log_start < std::min(first.log_start, last.log_start));
-    // Only a read finds a storage error, and a full response leaves partitions unread.
-    const bool may_be_unread = has_records && first.error == KafkaError::kKafkaStorageError;
+    // Only a read finds a storage error. Without a session id, any partition may be read first and
+    // fill the response.
+    const bool may_be_unread =
+        session_id_ == 0 && has_records && first.error == KafkaError::kKafkaStorageError;
     const bool lacks_error =
         first.error != KafkaError::kNone && first.error == last.error && !may_be_unread;
     const bool lacks_records =
