@@ -44,8 +44,8 @@ class WriterThread {
   using Deliver = absl::AnyInvocable<void(std::vector<storage::WriterEvent>)>;
   /// Gets the result of DirectoryWriter::take_removed_logs(), in a turn.
   using OnRemoved = absl::AnyInvocable<void(std::vector<TopicPartitionId>)>;
-  /// A stop abandons a checkpoint with more syncs, if that costs the next start less time. The
-  /// start then replays the journal, and reads the records that the index files lack.
+  /// A stop may abandon a checkpoint with more syncs. The next start then replays the journal, and
+  /// reads the records that the index files lack, which has to take less time than those syncs.
   static constexpr std::size_t kStopCheckpointSyncsMax = 3'000;
   /// About how much a disk reads in the time that a checkpoint needs for each sync.
   static constexpr std::uint64_t kReadBytesPerSync = 64 << 10;
