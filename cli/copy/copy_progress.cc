@@ -26,6 +26,7 @@ std::optional<CopyProgress> CopyProgress::parse(std::int64_t offset, const std::
     progress.plan.until = TimestampMs(json["until"].get<std::int64_t>());
   if (json["since"].is_number_integer())
     progress.plan.since = TimestampMs(json["since"].get<std::int64_t>());
+  progress.has_gap = json["gap"] == true;
   progress.plan.identity = web::string_member(json, "identity");
   if (!is_number_up_to(json["partitions"], INT32_MAX)) return std::nullopt;
   progress.plan.partition_count = json["partitions"].get<std::int32_t>();
@@ -42,6 +43,7 @@ std::string CopyProgress::metadata() const {
                       {"partitions", plan.partition_count}};
   if (plan.until) json["until"] = plan.until->value();
   if (plan.since) json["since"] = plan.since->value();
+  if (has_gap) json["gap"] = true;
   if (!behind_.empty()) json["behind"] = behind_;
   return json.dump();
 }

@@ -45,6 +45,8 @@ class CopyProgress {
   void on_read(std::int64_t end);
 
   CopyPlan plan;
+  /// Records were deleted before they were read, and no complete run has reported that yet.
+  bool has_gap = false;
 
  private:
   std::int64_t position_ = 0;

@@ -20,23 +20,20 @@ std::string origin_topic_of(const Record& record) {
   return origin ? origin->topic : "";
 }
 
-std::vector<Problem> problems_of(const Consumer::Gaps& gaps, const std::string& source) {
-  std::vector<Problem> problems;
-  if (gaps.held_back > 0) {
-    const bool is_one = gaps.held_back == 1;
-    problems.push_back({ExitCode::kFailed, "OPEN_TRANSACTION", source,
-                        fmt::format("{} partition{} of {} {} end, because a transaction was open",
-                                    gaps.held_back, is_one ? "" : "s", source,
-                                    is_one ? "was not read to its" : "were not read to their"),
-                        "the same command copies the rest when the transaction has ended"});
-  }
-  if (gaps.deleted > 0) {
-    problems.push_back(
-        {ExitCode::kFailed, "OFFSET_OUT_OF_RANGE", source,
-         fmt::format("the copy lacks records that were deleted from {} since its last run", source),
-         "later runs do not report them again; copy more often, or raise the topic's retention"});
-  }
-  return problems;
+Problem open_transaction_problem(const std::string& source, std::size_t partitions) {
+  const bool is_one = partitions == 1;
+  return {ExitCode::kFailed, "OPEN_TRANSACTION", source,
+          fmt::format("{} partition{} of {} {} end, because a transaction was open", partitions,
+                      is_one ? "" : "s", source,
+                      is_one ? "was not read to its" : "were not read to their"),
+          "the same command copies the rest when the transaction has ended"};
+}
+
+Problem deleted_records_problem(const std::string& source) {
+  return {ExitCode::kFailed, "OFFSET_OUT_OF_RANGE", source,
+          fmt::format("the copy may lack records: offsets of {} were deleted before it read them",
+                      source),
+          "copy more often, or raise the topic's retention"};
 }
 
 }  // namespace
@@ -44,6 +41,10 @@ std::vector<Problem> problems_of(const Consumer::Gaps& gaps, const std::string& 
 Outcome TopicCopy::run() {
   const std::string& source = context_.invocation().arguments().front();
   const bool is_dry = parts_.transactions == nullptr;
+  for (const std::int32_t partition : parts_.consumer->gaps().deleted)
+    parts_.progress[partition].has_gap = true;
+  const bool has_gap =
+      std::ranges::any_of(parts_.progress, [](const auto& each) { return each.second.has_gap; });
   Answer<void> done = copy_to_end();
   parts_.selector.finish();
   print_warnings(context_, *parts_.consumer);
@@ -66,7 +67,9 @@ Outcome TopicCopy::run() {
                          : "; the same command then continues";
     outcome.errors.push_back(std::move(done).error());
   }
-  outcome.errors.append_range(problems_of(parts_.consumer->gaps(), source));
+  if (const auto& held_back = parts_.consumer->gaps().held_back; !held_back.empty())
+    outcome.errors.push_back(open_transaction_problem(source, held_back.size()));
+  if (has_gap) outcome.errors.push_back(deleted_records_problem(source));
   if (kept_letters_ > 0) {
     outcome.errors.push_back(
         {ExitCode::kFailed, "NO_ORIGIN", source,
@@ -106,7 +109,10 @@ Answer<void> TopicCopy::copy_to_end() {
   if (is_complete_) {
     consumer.on_ends_reached();
     // Otherwise the next run would report deleted transaction markers as missing records.
-    advance_to(consumer.open_ends());
+    advance_to(consumer.end_offsets());
+    for (auto& [partition, progress] : parts_.progress) {
+      if (std::exchange(progress.has_gap, false)) advanced_.insert(partition);
+    }
   }
   return commit();
 }

@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <thread>
 
+#include "cli/client/client.h"
 #include "cli/offline/machine.h"
 
 namespace millrace::cli {
@@ -32,11 +34,23 @@ Consumer::~Consumer() {
   for (const auto partition : started_) rd_kafka_consume_stop(topic_.get(), partition);
 }
 
+/// The monitor has found the topic, but librdkafka may ask a node that does not know it yet.
+Answer<std::vector<std::int32_t>> Consumer::look_up_partitions() {
+  constexpr std::chrono::milliseconds kPause{100};
+  const auto deadline = std::chrono::steady_clock::now() +
+                        std::min<std::chrono::milliseconds>(timeout_, kFailoverMax);
+  for (;; std::this_thread::sleep_for(kPause)) {
+    auto partitions = rd_partitions(handle_.get(), options_.topic, timeout_);
+    if (partitions || !monitor_ || std::chrono::steady_clock::now() >= deadline ||
+        partitions.error().code != rd_kafka_err2name(RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART))
+      return partitions;
+  }
+}
+
 Answer<void> Consumer::start() {
   if (options_.partitions.empty()) {
-    auto all = rd_partitions(handle_.get(), options_.topic, timeout_);
-    if (!all) return problem(std::move(all).error());
-    options_.partitions = std::move(*all);
+    CLI_LET(all, look_up_partitions());
+    options_.partitions = std::move(all);
   }
   topic_.reset(rd_kafka_topic_new(handle_.get(), options_.topic.c_str(), nullptr));
   queue_.reset(rd_kafka_queue_new(handle_.get()));
@@ -58,7 +72,7 @@ Answer<std::int64_t> Consumer::resolve(std::int32_t partition, std::int64_t offs
     return offset < 0 ? list_offset(partition, offset) : offset;
   CLI_LET(log_start, list_offset(partition, RD_KAFKA_OFFSET_BEGINNING));
   if (log_start > resumed->second && is_below_limit(resumed->second)) {
-    ++gaps_.deleted;
+    gaps_.deleted.insert(partition);
     warn(fmt::format("offsets {} to {} of {}/{} were deleted before they were read",
                      resumed->second, log_start - 1, options_.topic, partition));
   }
@@ -148,22 +162,21 @@ bool Consumer::is_below_limit(std::int64_t offset) const {
   return !options_.limit.offset || offset < options_.limit.offset->value();
 }
 
-PartitionOffsets Consumer::open_ends() const {
+PartitionOffsets Consumer::end_offsets() const {
   PartitionOffsets ends = behind_stable_end_;
   for (const auto& [partition, end] : reached_ends_) ends[partition] = end;
-  std::erase_if(ends, [&](const auto& each) { return at_limit_.contains(each.first); });
   return ends;
 }
 
 void Consumer::on_ends_reached() {
-  for (const auto& [partition, end] : open_ends()) {
-    if (!is_below_limit(end)) continue;
+  for (const auto& [partition, end] : end_offsets()) {
+    if (at_limit_.contains(partition) || !is_below_limit(end)) continue;
     auto warning =
         rd_open_transaction_warning(handle_.get(), options_.topic, partition, end, timeout_);
     // A transaction may have ended since the last fetch, or have begun beyond the wanted end.
     const auto wanted = options_.ends.find(partition);
     if (wanted == options_.ends.end() ? warning.has_value() : end < wanted->second)
-      ++gaps_.held_back;
+      gaps_.held_back.insert(partition);
     warn(std::move(warning));
   }
 }

@@ -30,10 +30,10 @@ class Consumer final : public RecordSource {
     PartitionOffsets ends{};        // these partitions stop before these offsets
   };
 
-  /// The numbers of partitions in which a part of the range was not read.
+  /// The partitions in which a part of the range was not read.
   struct Gaps {
-    int deleted = 0;    // the log start is beyond Options::resumed
-    int held_back = 0;  // by an open transaction; on_ends_reached() counts them
+    std::set<std::int32_t> deleted;    // the log start is beyond Options::resumed
+    std::set<std::int32_t> held_back;  // by an open transaction; on_ends_reached() finds them
   };
 
   /// With a `monitor`, the consumer fails when the topic is deleted.
@@ -49,14 +49,15 @@ class Consumer final : public RecordSource {
   void on_ends_reached() override;
   /// Requires: Options::resolves_offsets.
   [[nodiscard]] const PartitionOffsets& start_offsets() const { return start_offsets_; }
-  /// Where reading has ended in the partitions that have not stopped at a limit.
-  [[nodiscard]] PartitionOffsets open_ends() const;
+  /// Where reading has ended in each partition. Requires: next() has returned kAllAtEnd.
+  [[nodiscard]] PartitionOffsets end_offsets() const;
   [[nodiscard]] const Gaps& gaps() const { return gaps_; }
 
  private:
   Consumer(const Globals& globals, Options options)
       : options_(std::move(options)), timeout_(globals.timeout) {}
   Answer<void> start();
+  Answer<std::vector<std::int32_t>> look_up_partitions();
   Answer<void> start_partition(std::int32_t partition, std::int64_t offset);
   Answer<PartitionOffsets> first_offsets();
   Answer<std::int64_t> resolve(std::int32_t partition, std::int64_t offset);

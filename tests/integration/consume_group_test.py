@@ -11,6 +11,7 @@ import harness
 from harness.dropping_proxy import DroppingProxy
 
 SASL_AUTHENTICATE = 36
+LOGIN = ("-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=PLAIN", "-X", "sasl.username=ann", "-X", "sasl.password=pencil")
 
 
 class ConsumeGroupTest(harness.NodeTest):
@@ -113,11 +114,14 @@ class FaultBeforeJoinTest(unittest.TestCase):
     def consume(self, authentication_number, fault, *flags):
         """Runs `fault` while librdkafka authenticates a connection. The second connection goes to the coordinator."""
         self.proxy.drop("millrace-consume", SASL_AUTHENTICATE, authentication_number, fault)
-        done = self.node.millrace("-b", self.proxy.address, "-X", "security.protocol=sasl_plaintext", "-X", "sasl.mechanism=PLAIN",
-                                  "-X", "sasl.username=ann", "-X", "sasl.password=pencil", "--timeout", "60s",
-                                  "consume", "orders", "--group", "readers", *flags, check=False)
+        done = self.node.millrace("-b", self.proxy.address, *LOGIN, "--timeout", "60s", "consume", "orders", "--group", "readers", *flags, check=False)
         self.assertTrue(self.proxy.has_dropped, done.stderr)
         return done
+
+    def test_a_consumer_without_a_group_waits_for_a_node_that_does_not_know_the_topic_yet(self):
+        self.proxy.hide("millrace-consume", "orders", requests=3)
+        done = self.node.millrace("-b", self.proxy.address, *LOGIN, "consume", "orders", "--exit-at-end")
+        self.assertEqual((done.stdout, self.proxy.requests_to_mislead), ("first\n", 0))
 
     def test_a_deleted_user_gets_an_authentication_failure(self):
         done = self.consume(2, lambda: self.node.millrace("user", "delete", "ann", "--yes"))

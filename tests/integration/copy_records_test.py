@@ -245,8 +245,11 @@ class CopyTest(RecordsTest):
         harness.wait_until(lambda: len(self.read(self.source)) == 4, "the transaction's marker")
         self.assertIn("copied 2 records", self.copy(self.target).stderr)
         self.assertEqual(self.read(self.target), self.read(self.source))
-        self.node.millrace("topic", "delete-records", self.source, "--before", "end", "--yes")
-        self.assertNotIn("deleted", self.copy(self.target).stderr, "only the marker is gone")
+        self.write(self.source, [{"value": "beyond --until", "partition": 1}])
+        self.copy(self.target, "--until", "4")
+        self.node.millrace("topic", "delete-records", self.source, "-p", "1", "--before", "4", "--yes")
+        for options in ((), ("--until", "4")):
+            self.assertNotIn("deleted", self.copy(self.target, *options).stderr, "only the marker is gone")
 
     def test_a_copy_fails_once_for_records_that_were_deleted_since_its_last_run(self):
         self.create_both(1)
@@ -257,9 +260,20 @@ class CopyTest(RecordsTest):
         self.node.millrace("topic", "delete-records", self.source, "--before", "2", "--yes")
         done = self.copy(self.target, check=False)
         self.assertEqual(done.returncode, 1)
-        self.assertRegex(done.stderr, "(?s)offsets 1 to 1 .*copied 1 record .*the copy lacks records")
+        self.assertRegex(done.stderr, "(?s)offsets 1 to 1 .*copied 1 record .*the copy may lack records")
         self.copy(self.target)
         self.copy(self.target, "--until", "1")
+
+    def test_a_killed_run_leaves_the_report_of_deleted_records_to_the_next(self):
+        self.create_both(1)
+        self.node.millrace("quota", "set", "--client-id", "crawling", "producer_byte_rate=100KB")
+        self.copy(self.target)
+        self.write(self.source, [{"value": "x" * 500}] * 20_000)
+        self.node.millrace("topic", "delete-records", self.source, "--before", "1", "--yes")
+        with self.start_copy("-X", "client.id=crawling"):
+            harness.wait_until(lambda: self.export(self.target, "-X", "isolation.level=read_uncommitted"), "the copy to write")
+        self.assertIn("the copy may lack records", self.copy(self.target, check=False).stderr)
+        self.copy(self.target)
 
     def test_an_added_partition_is_copied_from_its_start(self):
         self.create_both(1)
